@@ -19,7 +19,7 @@ type Context struct {
 	OwnerOf func(id string) string
 	// Nodes is the number of nodes that accept jobs. It is at least 1.
 	Nodes int
-	// Seal encrypts settings for [Sealed].
+	// Seal encrypts the sync's settings for storage in [Sealed].
 	Seal func(*plan.Spec) ([]byte, *errcode.Error)
 }
 
@@ -30,7 +30,8 @@ func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	if err := m.handle(ev); err != nil {
 		return s, nil, err
 	}
-	// Operations are started here rather than in the event handlers, so that a state loaded after a failover needs no special case.
+	// Start operations here rather than in the event handlers, so that state loaded after a failover needs no special
+	// handling.
 	if m.Exists() {
 		m.advance()
 		m.checkStall()
@@ -95,7 +96,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.Submission.Time.IsZero() && !m.Outage.Since.IsZero() { // an older version left the sync waiting
 		m.noteStop()
 	}
-	// The batches stopped when the process was interrupted, so there is no need to pause them again.
+	// An interrupted sync's batches stopped along with its process, so treat them as already paused.
 	m.batchesPaused = m.Interrupted
 	m.counted = m.tally()
 	if m.OnDemand && ev.OtherProcess {
@@ -117,8 +118,8 @@ func (m *machine) adjustScheduleToClock() {
 	}
 }
 
-// checkInterruption clears the Interrupted flag if there is nothing to resume, since the flag blocks scheduled runs. Without a
-// server, the flag stays set until the user resumes the sync.
+// checkInterruption clears the Interrupted flag if there is nothing to resume, since the flag blocks scheduled runs.
+// When running without a server, the flag stays set until the user resumes the sync.
 func (m *machine) checkInterruption() {
 	active := m.Active()
 	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)

@@ -17,21 +17,21 @@ const (
 	abortActivity
 	// pauseActivity pauses a run's batches while the run waits for the user.
 	pauseActivity
-	// wrapUpActivity creates a finished run's tasks and cleans up after the run.
+	// wrapUpActivity sends the notifications for a finished run and cleans up after it.
 	wrapUpActivity
 	removeActivity
-	// previewActivity plans a dry run on request.
+	// previewActivity performs a dry run requested by the user.
 	previewActivity
-	// sourceActivity performs the next step of a source change.
+	// sourceActivity performs the next step of switching the sync to a new source.
 	sourceActivity
 )
 
-// activity is the operation in progress, executed as a sequence of calls. It is not persisted, so it always starts from
-// the stored state and may be stopped between any two calls.
+// activity is the long-running operation that a sync is currently performing, as a sequence of asynchronous calls. It
+// is not persisted, so it always starts from the stored state and may be stopped between any two calls.
 type activity struct {
 	kind activityKind
-	// calling is true while a call is in flight. A stopped (ended) activity is kept until that call returns, so that
-	// the call cannot be reordered with the next activity's calls.
+	// calling is true while a call is in flight. ended is true once the activity has been stopped. A stopped activity
+	// is kept until its call returns, so that the call cannot overlap with those of the next activity.
 	calling, ended bool
 	// due is the time at which to continue if no call is in flight.
 	due time.Time
@@ -43,7 +43,7 @@ type activity struct {
 	// spec is a copy of the settings from the start of the activity. It is replaced, never modified.
 	spec   *plan.Spec
 	pinned bool
-	// index is the baseline that the run compares files against.
+	// index holds the results of earlier runs, which this run compares files against.
 	index plan.Table
 	// began is the step's start time and saved is the time of the last checkpoint. dirty is true if there is unsaved
 	// progress.
@@ -51,22 +51,24 @@ type activity struct {
 	dirty        bool
 	planning     planning
 	headway      headway
-	// hadBatches is true once the activity has assigned a batch.
+	// hadBatches is true once the activity has assigned any files to a batch.
 	hadBatches bool
-	// dispatcher is non-nil only while the step's pages are being executed.
+	// dispatcher distributes the current step's work to batches. It is nil at all other times.
 	dispatcher *dispatcher
-	// next is the step to start at the due time.
+	// next is the step to start when the due time is reached.
 	next plan.Step
-	// awaited is zero unless the activity is waiting for an event to be delivered.
+	// awaited tracks the run's wait for a notification to be delivered. It is zero if the run is not waiting.
 	awaited eventWait
-	// triedEvents is true once an outbox has retried its undelivered events.
+	// triedEvents is true once a run with --outbox has retried its undelivered notifications.
 	triedEvents bool
-	// eventEnd is the path after which the dispatcher stops to send an early event, or "".
+	// eventEnd is the last path that fits in the next notification, or "" if the run need not stop early. The run
+	// pauses after that path to send the notification.
 	eventEnd string
-	// status and reason hold the run's outcome while its folders are being finalized.
+	// status and reason hold the run's outcome from the time it is decided until the run has finished creating,
+	// updating and removing folders.
 	status Status
 	reason string
-	// cause is set if files or folders failed with an error that the retry period covers.
+	// cause is set if files or folders failed with an error that --retry-for should retry.
 	cause *errcode.Error
 }
 
@@ -225,7 +227,8 @@ func (m *machine) onCallEnded() {
 		m.onPreviewsRemoved()
 		return
 	case removeActivity:
-		// The activity is not cleared, so that no other activity starts before the record is deleted.
+		// Keep m.activity set while the sync's record is being deleted. This prevents another activity from starting in
+		// the meantime.
 		m.do(EndActivity{})
 		m.do(Forget{})
 		return
@@ -246,15 +249,15 @@ func (m *machine) onCallEnded() {
 	m.endActivity()
 }
 
-// changeSource rewrites the index for a new source. Once that is persisted, the next activity removes the predecessor
-// sync.
+// changeSource rewrites the index for a new source. Once the new index is persisted, a second call removes the sync
+// that this one replaces.
 func (m *machine) changeSource() {
 	if !m.SourceChange.Pending {
 		m.call(RemovePredecessor{m.SourceChange.Predecessor})
 		return
 	}
 	rewrite := m.rewriteIndex(m.SourceChange)
-	// Unfinished transfers hold parts of the old source's files, and must not be resumed from the new source.
+	// Unfinished transfers hold partial data from the old source, so they must not be resumed from the new one.
 	rewrite.RemoveTransfers = true
 	m.call(rewrite)
 }
@@ -281,7 +284,7 @@ func (m *machine) onIndexRewritten(r IndexRewritten) {
 	m.endActivity()
 }
 
-// startPreview removes the pages of earlier previews, which are numbered after the last run.
+// startPreview begins a dry run. It first removes the stored plans of the dry runs made since the last real run.
 func (m *machine) startPreview() {
 	m.activity.number = m.Preview.Run.Number
 	remove := RemovePreviews{Before: m.activity.number}
@@ -302,7 +305,7 @@ func (m *machine) onPreviewsRemoved() {
 	m.call(rewrite)
 }
 
-// planPreview executes the preview like a run, with its own settings and index.
+// planPreview executes a dry run like a regular run, but with its own settings and index.
 func (m *machine) planPreview(index plan.Table, change *plan.SourceChange) {
 	spec := m.Preview.Spec
 	spec.DryRun = true

@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	// reservePerNode is the number of extra batch ids per node that are reserved with each write of the sync's record.
+	// reservePerNode is the number of extra batch IDs to assign per node when the sync's record has to be written
+	// anyway. Each ID must be saved before its batch is created, so assigning them in advance saves writes.
 	reservePerNode = 6
-	// The window spans the pages from the oldest unfinished batch to the newest batch. Its capacity is windowPerNode
-	// pages per node, clamped to minWindow and maxWindow.
+	// The dispatch window is the range of plan pages from the oldest unfinished batch to the newest batch. It holds up
+	// to windowPerNode pages per node, clamped between minWindow and maxWindow.
 	windowPerNode = 16
 	minWindow     = 256
 	maxWindow     = 1024
@@ -30,35 +31,38 @@ const (
 // Each round polls the batches, fills the window, retires finished pages and updates the counts. A new batch id is
 // persisted at the end of its round, and the batch is created in the next round.
 type dispatcher struct {
-	// queue buffers the next page references from the table, and last is the last path in queue. position is the number
-	// of references consumed from queue, and taken is the sum of their counts.
+	// queue holds the next pages of the plan that are waiting to be dispatched. last is the last path in the pages read
+	// so far. position is the number of pages taken from queue, and taken is the sum of their counts.
 	queue    []plan.PageRef
 	last     string
 	position int64
 	taken    plan.Counts
-	// prepared is the result of PreparePage for the first page in queue, or nil.
+	// prepared is the first page in queue after PreparePage has chosen its actions for the current step. It is nil
+	// until then.
 	prepared *plan.PageRef
 	// window holds the pages that were dequeued but are not yet in Work.Done.
 	window []*dispatchedPage
-	// batches holds the window's pages that have a batch, in batch creation order.
+	// batches holds the pages in window that are assigned to a batch, in the order in which the batches were created.
 	batches []*dispatchedPage
 	// endedBatches lists the finished batches to delete after the next checkpoint.
 	endedBatches []string
-	// named is true if this round assigned a new batch id. again is true if the next round should start immediately.
+	// named is true if a new batch ID was assigned in the current dispatch round and therefore has to be saved. again
+	// is true if the next round should start immediately.
 	named, again bool
-	// stopped is true if the remaining pages must wait for an early event.
+	// stopped is true if dispatching is paused until an intermediate notification has been sent.
 	stopped bool
 }
 
-// dispatchedPage is a page with its batch.
+// dispatchedPage is a page of the plan, together with the batch that executes it.
 type dispatchedPage struct {
-	// ref refers to the batch's plan page until the batch finishes, and to its result page afterwards.
+	// ref refers to the page's planned actions until its batch finishes, and to the results afterwards.
 	ref plan.PageRef
 	// position is the page's index in the table.
 	position int64
 	// batch is the batch id, or "" if the batch finished or the page needs none.
 	batch string
-	// deferred is true if the page is in the run's tail and has no batch yet.
+	// deferred is true if the page is still waiting to be assigned to a batch. The last pages of a run are held back so
+	// that the largest can start first.
 	deferred bool
 	// status is nil until the batch is known to exist. err is the error from the last poll.
 	status *BatchStatus
@@ -91,13 +95,14 @@ func (d *dispatcher) finished() int {
 func (m *machine) startDispatch() {
 	m.activity.dispatcher = &dispatcher{}
 	if !m.run().DryRun {
-		// Only a real run uses Work. During a dry run, Work belongs to another run.
+		// Pick up the finished batches that still have to be deleted. A dry run skips this, because m.Work belongs to
+		// the sync's real run.
 		m.activity.dispatcher.endedBatches = slices.Clone(m.Work.EndedBatches)
 	}
 	m.activity.due = m.Now
 }
 
-// hurry starts the next round as soon as possible.
+// hurry makes the dispatcher start its next round as soon as possible.
 func (m *machine) hurry() {
 	switch a := m.activity; {
 	case a == nil || a.dispatcher == nil:
@@ -133,7 +138,8 @@ func (m *machine) pollSoon(id string) {
 	m.hurry()
 }
 
-// startRound creates, polls or cancels the open batches. It skips batches whose node has no capacity for them yet.
+// startRound starts a dispatch round by creating, polling or canceling the unfinished batches. It skips batches whose
+// node has no capacity for them yet.
 func (m *machine) startRound() {
 	d := m.activity.dispatcher
 	d.named = false
@@ -156,8 +162,8 @@ func (m *machine) startRound() {
 		case p.status == nil || p.status.Paused:
 			request.Op = CreateBatch
 		case m.Now.Before(p.nextPoll):
-			// Each finished batch triggers a round. If each round polled every batch, the number of requests would grow
-			// quadratically with the number of nodes.
+			// Every finished batch triggers a dispatch round, so polling all batches in each round would make the
+			// number of requests quadratic in the number of nodes.
 			continue
 		}
 		p.nextPoll = m.Now.Add(pollInterval)
@@ -207,14 +213,14 @@ func (m *machine) endBatch(p *dispatchedPage, result plan.PageRef) {
 	m.Work.EndedBatches = append(m.Work.EndedBatches, p.batch)
 	d.endedBatches = append(d.endedBatches, p.batch)
 	d.batches = slices.DeleteFunc(d.batches, func(other *dispatchedPage) bool { return other == p })
-	// A slot is free for a waiting batch, so start the next round immediately.
+	// A waiting batch now has room to run, so start the next dispatch round immediately.
 	d.again = true
 	m.activity.dirty = true
 	*p = dispatchedPage{ref: result}
 }
 
-// fill moves pages from the table into the window while there is capacity for more batches. Pages that got a batch in
-// an earlier activity are added regardless of capacity.
+// fill adds pages from the run's table to the dispatch window while there is capacity for more batches. Pages that were
+// already assigned to a batch earlier are added regardless of capacity.
 func (m *machine) fill() {
 	d := m.activity.dispatcher
 	run := m.run()
@@ -264,12 +270,12 @@ func (m *machine) findOpen(position int64) (i int, found bool) {
 	})
 }
 
-// needsBatch reports whether the activity has operations to execute for a page.
+// needsBatch reports whether a page of the plan has any operations to execute.
 func (m *machine) needsBatch(ref plan.PageRef) bool {
 	return m.activity.kind != abortActivity && m.run().Step.HasWork(&ref.Counts)
 }
 
-// windowIsFull reports whether the next page must wait.
+// windowIsFull reports whether the dispatcher must wait before taking on another page.
 func (m *machine) windowIsFull() bool {
 	d := m.activity.dispatcher
 	if i, _ := m.findOpen(d.position); i < len(m.Work.Open) {
@@ -284,13 +290,14 @@ func (m *machine) windowIsFull() bool {
 	return m.hasEnoughBatches(m.run().Table.Len() - d.position)
 }
 
-// windowRoom returns the window's free capacity, in pages.
+// windowRoom returns the number of pages that can still be added to the dispatch window.
 func (m *machine) windowRoom() int {
 	return min(max(windowPerNode*m.Nodes, minWindow), maxWindow) - len(m.activity.dispatcher.window)
 }
 
-// hasEnoughBatches reports whether the remaining pages must wait for a batch. It allows extra batches to be reserved if
-// the record must be written anyway and enough pages remain to balance the nodes afterwards.
+// hasEnoughBatches reports whether the run already has as many unfinished batches as it is allowed. To save writes, it
+// allows more if the sync's record must be written in this round anyway and enough pages remain to balance the load
+// across nodes afterwards.
 func (m *machine) hasEnoughBatches(remaining int64) bool {
 	d := m.activity.dispatcher
 	open := len(d.batches)
@@ -304,7 +311,7 @@ func (m *machine) hasEnoughBatches(remaining int64) bool {
 	return open >= plan.BatchesPerNode*m.Nodes
 }
 
-// load returns the number of open batches per node and in total.
+// load returns the number of unfinished batches per node and in total.
 func (m *machine) load() (byNode map[string]int, open int) {
 	byNode = map[string]int{}
 	for _, p := range m.activity.dispatcher.batches {
@@ -314,8 +321,9 @@ func (m *machine) load() (byNode map[string]int, open int) {
 	return byNode, open
 }
 
-// assign returns the next page with its stored batch. If there is none, it assigns a new batch, unless the page is
-// deferred or has nothing to execute. It returns nil if the page must be prepared first.
+// assign prepares to dispatch the next page in the queue and returns it. It reuses the batch that the sync's record
+// lists for the page, if any. Otherwise it assigns a new batch, unless the page has nothing to execute or is held back
+// until the end of the run. It returns nil if PreparePage must be called first.
 func (m *machine) assign() *dispatchedPage {
 	d := m.activity.dispatcher
 	p := &dispatchedPage{ref: d.queue[0], position: d.position}
@@ -341,8 +349,8 @@ func (m *machine) assign() *dispatchedPage {
 	switch {
 	case recorded:
 	case m.isTail(), i < len(m.Work.Open):
-		// Tail pages get their batches from assignTail. If a later page already has a batch, an earlier activity
-		// deferred this page as part of the tail.
+		// Hold back the last pages of a run, so that assignTail can start the largest first. If a later page already
+		// has a batch, this page must have been held back before, so do the same again.
 		p.deferred = true
 	default:
 		m.nameBatch(p)
@@ -350,7 +358,7 @@ func (m *machine) assign() *dispatchedPage {
 	return p
 }
 
-// nameBatch assigns a new batch id to a page. The id is persisted at the end of the round.
+// nameBatch assigns a new batch ID to a page. The ID is persisted at the end of the dispatch round.
 func (m *machine) nameBatch(p *dispatchedPage) {
 	p.batch = m.newBatchID(p.position)
 	p.deferred = false
@@ -360,7 +368,7 @@ func (m *machine) nameBatch(p *dispatchedPage) {
 	m.activity.hadBatches = true
 }
 
-// newBatchID returns an id whose shard is owned by the node with the fewest open batches of this run. Saturated nodes
+// newBatchID returns a batch ID that maps to the node with the fewest unfinished batches from this run. Saturated nodes
 // are chosen last.
 func (m *machine) newBatchID(position int64) (best string) {
 	run := m.run()
@@ -395,8 +403,8 @@ func (m *machine) unstartedBatches() map[string]int {
 	return byNode
 }
 
-// saturatedNodes returns the nodes on which a single batch holds more than one node's share of the remaining bytes.
-// That batch determines when the run finishes, and additional batches would compete with it for bandwidth.
+// saturatedNodes returns the nodes that are running a batch larger than a node's fair share of the remaining bytes.
+// Such a batch determines when the run finishes, and additional batches would compete with it for bandwidth.
 func (m *machine) saturatedNodes() (saturated []string) {
 	d := m.activity.dispatcher
 	if !m.run().Planned {
@@ -407,8 +415,8 @@ func (m *machine) saturatedNodes() (saturated []string) {
 		remaining += p.remaining()
 	}
 	for _, p := range d.batches {
-		// Count only pages of small files. A larger page may contain large files, which are transferred on other nodes
-		// and use none of this node's bandwidth.
+		// Consider only batches that consist of small files. Large files are transferred on other nodes, so they use
+		// none of this node's bandwidth.
 		if p.ref.Counts.Pending.Bytes <= plan.LargeFile && p.remaining() > remaining/int64(m.Nodes) {
 			saturated = append(saturated, m.OwnerOf(p.batch))
 		}
@@ -416,7 +424,8 @@ func (m *machine) saturatedNodes() (saturated []string) {
 	return saturated
 }
 
-// retire moves the finished pages at the front of the window to Work.Done.
+// retire appends the finished pages at the front of the dispatch window to the step's results in Work.Done, which makes
+// room for more pages.
 func (m *machine) retire() {
 	d := m.activity.dispatcher
 	var refs []plan.PageRef
@@ -438,9 +447,9 @@ func (m *machine) onPagesAppended(done plan.Table) {
 	m.endRound()
 }
 
-// endRound writes a checkpoint if one is due and schedules the next round. A batch's id is persisted before the batch
-// is created, and its result before it is deleted, so after a crash the next owner knows every batch and loses no
-// result.
+// endRound writes a checkpoint if one is due and schedules the next dispatch round. A batch's ID is persisted before
+// the batch is created, and its result before it is deleted, so that the node that takes over after a crash knows every
+// batch and loses no results.
 func (m *machine) endRound() {
 	a := m.activity
 	d := m.activity.dispatcher
@@ -472,8 +481,8 @@ func (m *machine) endRound() {
 	}
 }
 
-// count recomputes the run's counts from the finished pages, the window and the rest of the table, and updates the
-// run's wait reason.
+// count recomputes the run's totals from its finished, in-progress and remaining pages, and updates the reason that the
+// run is waiting, if any.
 func (m *machine) count() {
 	d := m.activity.dispatcher
 	run := m.run()

@@ -10,74 +10,82 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// This file sequences a move's file operations with its events. An event's recipient may clear the whole destination. A
-// move therefore neither copies nor removes files while one of its events is open (undelivered), and removes only as
-// many sources at a time as one event can list. A run that finishes while waiting sends no event of its own unless
-// files arrived. A run that has not started copying also waits for the event that reports an overdue sync.
+// This file coordinates a move's file operations with its notification events. The recipient of an event may clear the
+// whole destination, so a move neither copies nor removes files while one of its events is undelivered ("open"), and
+// removes only as many source files at a time as one event can list. A run that finishes while waiting sends no event
+// of its own unless it delivered files. A run that has not started copying also waits for any event that reports the
+// sync as overdue.
 
 const (
-	// The polling interval for an open event grows from minEventPoll to maxEventPoll.
+	// The interval for polling an undelivered notification grows from minEventPoll to maxEventPoll.
 	minEventPoll = 50 * time.Millisecond
 	maxEventPoll = 5 * time.Second
-	// maxCommandWait is the longest time that an on-demand node waits for an event's next delivery attempt.
+	// maxCommandWait is the longest that a command running without a server waits for the next attempt to deliver a
+	// notification.
 	maxCommandWait = time.Minute
-	// eventRetry is the interval at which a waiting run requests redelivery of a failed event.
+	// eventRetry is how often a waiting run requests redelivery of a failed notification.
 	eventRetry = time.Minute
-	// maxOpenEvents limits the length of [State.OpenEvents]. In an inbox, the list grows only if runs finish while
-	// waiting for an event.
+	// maxOpenEvents limits how many runs with undelivered notifications are tracked in [State.OpenEvents]. For a move
+	// that waits for its notifications, the list grows only if runs finish while still waiting.
 	maxOpenEvents = 100
 )
 
-// EventSeries identifies a run's events, from number Part to the last.
+// EventSeries identifies a sequence of notifications from one run. A run may split its report into numbered parts, and
+// the series covers those from Part onward.
 type EventSeries struct {
 	// First is the id of the run's first event.
 	First string `record:"first"`
 	Part  int    `record:"part"`
-	// NamesFiles is true if files arrived in the run. A later event would allow the recipient to clear those files, so
-	// these events stay open even after their last delivery attempt fails.
+	// NamesFiles is true if the run delivered any files. If so, its notifications stay pending even after their last
+	// delivery attempt fails, because a later notification would allow the recipient to delete files it was never told
+	// about.
 	NamesFiles bool `record:"names_files"`
 }
 
-// EarlyEvents describes the events that a run sends before it finishes, because its files do not fit in one event.
+// EarlyEvents describes the notifications that a run sends before it finishes, when it has too many files for a single
+// notification.
 type EarlyEvents struct {
-	// Parts is the number of events created so far. They cover the paths up to After.
+	// Parts is the number of notifications created so far. They cover the paths up to After.
 	Parts int    `record:"early_parts"`
 	After string `record:"early_after"`
-	// Through is the last path of the event being created, or "" if there is none.
+	// Through is the last path covered by the notification being created, or "" if there is none.
 	Through string `record:"early_through"`
 }
 
-// eventWait is the state of a run that is waiting for open events to be delivered.
+// eventWait is the state of a run that is waiting for its notifications to be delivered.
 type eventWait struct {
 	since time.Time
-	// tried is the last event for which the run observed or requested a delivery attempt, at triedAt.
+	// tried is the ID of the last notification whose delivery the run saw attempted or asked to have retried. triedAt
+	// is when that happened.
 	tried   string
 	triedAt time.Time
-	// tryAgain is the value of [CheckEvents.TryAgain] for the next poll.
+	// tryAgain is the ID of a notification to redeliver at the next poll, or ""; see [CheckEvents.TryAgain].
 	tryAgain string
 }
 
-// AssumeEventsOpen marks the events of all known runs as open. It is used for records that do not list their open
-// events.
+// AssumeEventsOpen marks the notifications of all known runs as undelivered. It is used for records that do not track
+// which ones are undelivered.
 func (s *State) AssumeEventsOpen() {
 	for _, run := range slices.Backward(s.Runs) {
 		s.openEvents(EventSeries{First: run.TaskID, Part: 1, NamesFiles: run.Counts.Arrived > 0})
 	}
 }
 
-// nextEvents returns the events that a run has yet to create.
+// nextEvents returns the series that identifies the notifications that run has not created yet.
 func (s *State) nextEvents(run *Run) EventSeries {
 	return EventSeries{First: s.taskID(run, "task"), Part: run.Early.Parts + 1, NamesFiles: run.Counts.Arrived > 0}
 }
 
-// followsOpenEvent reports whether a run's next event could overtake an earlier one. In that case the event is created
-// only if it lists files, because its recipient may clear the files listed in the earlier event.
+// followsOpenEvent reports whether a run's next notification could arrive before an earlier one that is still
+// undelivered. That is risky, because any notification may prompt the recipient to delete the files listed in the
+// earlier one. The next notification is then created only if it has files to report.
 func (s *State) followsOpenEvent(run *Run) bool {
 	next := s.nextEvents(run)
 	return s.Spec.AwaitsEvents() && slices.ContainsFunc(s.OpenEvents, func(open EventSeries) bool { return open != next })
 }
 
-// openEvents marks a series of events as open. A series without an id is empty and is ignored.
+// openEvents adds series to the list of notifications that may still be undelivered. It does nothing if the series has
+// no ID.
 func (s *State) openEvents(series EventSeries) {
 	if series.First == "" || !s.Spec.DeliversOnce() || s.Spec.Task == nil {
 		return
@@ -86,7 +94,7 @@ func (s *State) openEvents(series EventSeries) {
 	s.OpenEvents = append(slices.Clip(kept), series)
 }
 
-// mustCheckEvents reports whether the activity must check open events before it changes any file.
+// mustCheckEvents reports whether the activity must check for undelivered notifications before it changes any files.
 func (m *machine) mustCheckEvents() bool {
 	return len(m.OpenEvents) > 0 && m.activity.kind == runActivity && !m.run().DryRun && !m.activity.triedEvents
 }
@@ -114,7 +122,7 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 		giveUp = "rm"
 	}
 	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or discard it with 'godwit task %[2]s %[1]s'", id, giveUp)
-	// The recipient may recover hours before the event's next delivery attempt is due. Request one attempt before
+	// The recipient may recover hours before the next scheduled delivery attempt. Request one more attempt before
 	// giving up, or runs would keep failing long after the outage is over.
 	wait := &a.awaited
 	untried := r.Open != wait.tried
@@ -142,7 +150,7 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 	a.due = m.Now.Add(min(minEventPoll+m.Now.Sub(wait.since)/8, maxEventPoll))
 }
 
-// mayNeedSeveralEvents reports whether the step may have to stop partway to send an early event.
+// mayNeedSeveralEvents reports whether the step may have to pause partway through to send an intermediate notification.
 func (m *machine) mayNeedSeveralEvents() bool {
 	run := m.run()
 	return run.Step == plan.StepRemove && m.Spec.AwaitsEvents() && run.Counts.Arrived > 1 && run.Table.Len() > 1
@@ -153,7 +161,8 @@ func (m *machine) onEventEndFound(last string) {
 	m.startDispatch()
 }
 
-// confirmArrivals verifies the copies that the next event will list. It reports whether it started a call to do so.
+// confirmArrivals verifies the copies that the next notification will list. It reports whether it started an
+// asynchronous call to do so.
 func (m *machine) confirmArrivals() bool {
 	run := m.run()
 	unmounted := run.Err != nil && run.Err.Code == errcode.DestUnmounted
@@ -194,8 +203,8 @@ func (m *machine) onArrivalsConfirmed(done plan.Table) {
 	}
 }
 
-// announceEarly creates the event for the files whose source removal is finished. The event carries the run's status so
-// far.
+// announceEarly sends a notification in the middle of a move that has too many files for a single one. The notification
+// lists the files that the removal step has processed so far, and includes the run's current status.
 func (m *machine) announceEarly() {
 	run := *m.run()
 	run.Finished = m.Now.UTC()

@@ -14,9 +14,9 @@ func (m *machine) mayHaveMoved() bool {
 	return m.activity.spec.RemoveSource && (hasRun || slices.ContainsFunc(m.Runs, Run.mayHaveRenamedFolders))
 }
 
-// foundNothing reports whether the move or feed run that just finished wrote no pages and creates no tasks. Nothing
-// depends on such a result being persisted, so the record is written only once, after the wrap-up. This saves one write
-// per poll of an empty folder.
+// foundNothing reports whether the move or feed run that just finished stored no results and has nothing to report.
+// Nothing depends on such an outcome being persisted, so the record is written only once, after cleanup. This saves one
+// write each time an empty folder is polled.
 func (m *machine) foundNothing(index plan.Table) bool {
 	if !m.Spec.DeliversOnce() || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
 		return false
@@ -26,9 +26,9 @@ func (m *machine) foundNothing(index plan.Table) bool {
 	return clean && len(m.Work.EndedBatches) == 0 && slices.Equal(index, m.Index) && slices.Equal(index, m.Last().Table)
 }
 
-// removesAfterFailure reports whether the run being aborted still has to remove sources. When the destination fills up,
-// a move still removes the sources of its complete copies: the run is aborted, executes StepRemove with Run.Err set,
-// and is aborted again.
+// removesAfterFailure reports whether the run being aborted still has to remove source files. When the destination
+// fills up, a move still removes the sources of the files it copied completely: the run is aborted, executes StepRemove
+// with Run.Err set, and is then aborted again.
 func (m *machine) removesAfterFailure() bool {
 	run := m.Last()
 	if m.Work.Ending != StatusFailed || run.Err == nil || !m.Spec.RemoveSource || run.DryRun {
@@ -40,7 +40,7 @@ func (m *machine) removesAfterFailure() bool {
 	return plan.IsFull(run.Err)
 }
 
-// removeAfterFailure passes the aborted run to a new activity that executes StepRemove.
+// removeAfterFailure makes an aborted run continue with StepRemove, to remove the sources of the files it has copied.
 func (m *machine) removeAfterFailure() {
 	m.commitStep()
 	m.Last().Step = plan.StepRemove

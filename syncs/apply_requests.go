@@ -12,9 +12,9 @@ import (
 	"godwit/transfer/schedule"
 )
 
-// A request that starts, resumes or approves a run also queues a new run, and the caller receives the queued run's
-// number. That run's counts and report include the files copied and deleted by the preceding unfinished run; see
-// [EarlierRun]. If the earlier run waited for a user, it is outdated; see [Work.Outdated].
+// A request that starts, resumes or approves a run also queues a new run, whose number is returned to the caller. The
+// new run's counts and report include the files copied and deleted by the preceding unfinished run; see [EarlierRun].
+// If the preceding run had to wait for a user, it is considered outdated; see [Work.Outdated].
 
 // onRequest handles a user request.
 func (m *machine) onRequest(ev Event) *errcode.Error {
@@ -159,8 +159,8 @@ func (m *machine) create(ev Create) *errcode.Error {
 	return nil
 }
 
-// repeatsUntilStable reports whether the schedule starts another run before new files count as stable. If so, the first
-// run leaves unstable files to later runs, like a scheduled run.
+// repeatsUntilStable reports whether the sync is scheduled to run at least once per --stable-for period. If so, the
+// first run need not wait for files that are still changing. Like a scheduled run, it leaves them to later runs.
 func (m *machine) repeatsUntilStable() bool {
 	return m.Spec.Every > 0 && m.Spec.Every <= m.Spec.StableFor
 }
@@ -186,7 +186,7 @@ func actsLike(s *plan.Spec, o plan.Spec) bool {
 	return s.Equal(&o)
 }
 
-// sameWork reports whether a plan made with one spec is valid for the other.
+// sameWork reports whether a plan made with one spec is still valid for the other.
 func sameWork(a, b *plan.Spec) bool {
 	if (a.Rewrites() || b.Rewrites()) && !slices.Equal(a.Template.ObjectHeaders, b.Template.ObjectHeaders) {
 		return false // files already copied have the old headers
@@ -203,13 +203,15 @@ func sameWork(a, b *plan.Spec) bool {
 	return a.SameEnds(b) && a.Template.Site == b.Template.Site && actsLike(&x, *b)
 }
 
-// sourceChange returns the source change that the new settings require, or nil if the index matches their source.
+// sourceChange returns how the sync's index must be adapted because a request changes the source, or nil if the index
+// can be used as is.
 func (m *machine) sourceChange(ev Create) (*plan.SourceChange, *errcode.Error) {
 	switch {
 	case ev.Takeover == nil && ev.Spec.SameEnds(&m.Spec):
 		return nil, nil
 	case m.SourceChange != nil && m.SourceChange.Predecessor != "":
-		// This is a repeated request, and the takeover from the other sync is already recorded.
+		// The sync is already taking over from another one, so this request is a retry and there is nothing new to
+		// record.
 		return nil, nil
 	case ev.Takeover == nil:
 		return m.changeTo(ev.Spec, plan.Users{}), nil
@@ -219,7 +221,8 @@ func (m *machine) sourceChange(ev Create) (*plan.SourceChange, *errcode.Error) {
 	return ev.Takeover, nil
 }
 
-// dropWork discards everything that was planned or requested under the current settings.
+// dropWork is called when the sync's settings change. It cancels the active run and any deletions awaiting approval,
+// because they were planned with the old settings, and renumbers the queued run.
 func (m *machine) dropWork() {
 	m.cancelRun()
 	m.Requeue()
@@ -230,8 +233,8 @@ func (m *machine) dropWork() {
 	}
 }
 
-// asksForPreview reports whether a request with new settings is for a single dry run rather than for a permanently
-// dry-run sync. A sync that copies files is never converted to a dry-run sync.
+// asksForPreview reports whether a request with new settings asks for a single dry run, as opposed to putting the sync
+// in dry-run mode permanently. A sync that copies files is never switched to dry-run mode.
 func (m *machine) asksForPreview(ev Create) bool {
 	if !ev.Spec.DryRun || !ev.Replace {
 		return false
@@ -241,8 +244,8 @@ func (m *machine) asksForPreview(ev Create) bool {
 	return copies || (ev.Run && !scheduled)
 }
 
-// preview starts a dry run, or joins one with the same settings. A sync has one activity at a time, so runs requested
-// in the meantime wait for the preview to finish.
+// preview starts a dry run, or joins a running one that has the same settings. A sync does only one thing at a time, so
+// runs requested in the meantime wait for the dry run to finish.
 func (m *machine) preview(spec *plan.Spec, sealed []byte, change *plan.SourceChange, scope Scope) *errcode.Error {
 	switch {
 	case m.wanted() == runActivity:
@@ -264,8 +267,8 @@ func (m *machine) requestRun(release func()) {
 	m.queue(m.Spec.DryRun, Scope{Requested: true})
 	m.resume(release)
 	if m.activity != nil {
-		// The active run may be waiting for an event whose delivery failed, which blocks the new run too. Clearing
-		// tried makes the active run retry the event immediately.
+		// The active run may be waiting for a notification whose delivery failed, which blocks the new run too. Clear
+		// the tried field so that delivery is retried immediately.
 		m.activity.awaited.tried = ""
 	}
 }
@@ -293,13 +296,13 @@ func (m *machine) allowRuns() {
 	}
 }
 
-// resume lets runs proceed. An unfinished run gets a follow-up run that lists the source again. release is either
-// unpause or allowRuns.
+// resume lets the sync's runs proceed. If a run is unfinished, it also queues a follow-up run that lists the source
+// again. The release argument is either unpause or allowRuns.
 func (m *machine) resume(release func()) {
 	active := m.Active()
 	if active != nil && m.Work.Ending == "" {
-		// If the active run waited for a user, its listing may be days old. It must not count as a success, and the
-		// queued run reports for both. A run that never waited keeps its own result.
+		// If the active run had to wait for a user, its listing may be days old, so it must not count as a success. The
+		// queued run then reports the result for both. A run that never waited reports its own result.
 		m.follow(active, m.waits() || m.Work.Approved)
 	}
 	if active != nil && m.Queued {
@@ -323,7 +326,8 @@ func (m *machine) resume(release func()) {
 	m.startQueued()
 }
 
-// follow ensures that a follow-up run is queued after run. If run is outdated, the follow-up also covers its paths.
+// follow queues another run to start after the given one, unless one is queued already. If outdated is set, the given
+// run's listing may be stale, so the queued run is extended to cover all of its paths again.
 func (m *machine) follow(run *Run, outdated bool) {
 	if !m.Queued {
 		m.queue(run.DryRun, run.Scope)
@@ -336,8 +340,8 @@ func (m *machine) follow(run *Run, outdated bool) {
 	m.Work.Followed = true
 }
 
-// dropQueued drops the queued run. If the last run was outdated, it created no tasks because the queued run was going
-// to report for both. It is wrapped up again so that webhooks still report it. See
+// dropQueued discards the queued run. If the last run was outdated, it sent no notifications, because the queued run
+// was going to report for both. In that case its final processing is repeated, so that webhooks still report it. See
 // TestOutdatedRunHasATaskIfItsSuccessorIsDropped.
 func (m *machine) dropQueued() {
 	if run := m.Last(); run != nil && run.RepeatedBy != 0 { // the run will not be repeated, so its result is final
@@ -393,8 +397,8 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 		m.resume(m.allowRuns)
 		return nil
 	}
-	// The user approved only the reviewed deletions, but the queued run is released too. An empty binding prevents it
-	// from replacing, deleting or removing unreviewed files.
+	// The user approved only the deletions that they reviewed, but approval also lets the queued run start. Give that
+	// run an empty Binding, which forbids all overwrites and deletions, so that it cannot destroy unreviewed files.
 	if m.Queued && m.waits() {
 		m.QueuedBinding = &plan.Binding{}
 	}

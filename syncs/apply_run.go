@@ -40,14 +40,15 @@ func (m *machine) startQueued() bool {
 	}
 	m.SupersedePreview()
 	if last := m.Last(); last != nil {
-		// Keep a preview until the second run after it starts. The first run may have been queued behind the preview,
-		// and then starts before the caller has read the preview's report.
+		// Keep a dry run's report until the second run after it starts. The first run may have been queued behind the
+		// dry run, in which case it starts before the caller has had a chance to read the report.
 		if m.Preview != nil && m.Preview.Run.Number < last.Number {
 			m.Preview = nil
 		}
 		if m.Work.Followed && !last.DryRun && !run.DryRun {
 			run.Earlier = EarlierRun{Number: last.Number, Counts: last.Counts, Table: last.Table, RenamedFolders: last.RenamedFolders}
-			// The last run created no task, so its predecessor's counts were not reported either.
+			// The last run had to wait for a user, so it left its notifications to this run; see [Work.Outdated]. The
+			// counts that it carried over from the run before it are therefore still unreported. Include them too.
 			if m.Work.Outdated {
 				run.Earlier.Counts = last.Total()
 			}
@@ -74,9 +75,9 @@ func (m *machine) startQueued() bool {
 	return true
 }
 
-// mountsOf returns the mount points that held the folders when the sync was requested. After a crash, the first run may
-// start while they are unmounted. The run must pass them on, or repeating the command, which replaces the settings,
-// would write into the bare mount point.
+// mountsOf returns the mount points that contained the folders when the sync was requested. After a crash, the first
+// run may start while they are unmounted. The run must still record them; otherwise, repeating the command would
+// replace the settings and then write into the empty mount point.
 func mountsOf(s *plan.Spec) (points []string) {
 	for _, point := range []string{s.Template.SourceMount, s.Template.DestinationMount} {
 		if point != "" && !slices.Contains(points, point) {
@@ -127,8 +128,8 @@ func (m *machine) continueRun() {
 	}
 }
 
-// startStep starts or resumes a step. A step waits for open events, pins the source, checks the disks, plans and
-// executes pages concurrently, and checks the disks again.
+// startStep starts or resumes a step of the run. Each step waits for undelivered notifications, pins the source
+// revision, checks that the disks are mounted, plans and executes concurrently, and then checks the disks again.
 func (m *machine) startStep(step plan.Step) {
 	if run := m.run(); step != run.Step {
 		m.commitStep()
@@ -137,14 +138,14 @@ func (m *machine) startStep(step plan.Step) {
 	m.activity.began = m.Now
 	switch {
 	case m.mustCheckEvents() && m.Spec.Outbox:
-		// The recipient may recover hours before a failed event's next attempt is due, and would then be notified of
-		// newer files first. An outbox does not wait for the event, but each run retries it once. See
-		// TestEachRunOfAnOutboxTriesItsOpenEvents in package syncactor.
+		// The recipient may recover hours before a failed notification is due to be retried, and would then hear about
+		// newer files first. With --outbox, a run does not wait for such notifications, but retries each of them once.
+		// See TestEachRunOfAnOutboxTriesItsOpenEvents in package syncactor.
 		m.call(TryEvents{m.OpenEvents})
 	case m.mustCheckEvents():
-		// Wait for the move's undelivered event. Its recipient may clear the whole destination on receiving it, which
-		// would lose any files moved in the meantime: no event would list them yet, and their sources would be gone.
-		// See TestInboxWaitsForItsOpenEvent in package syncactor.
+		// Wait until the move's earlier notification is delivered. On receiving it, the recipient may clear the whole
+		// destination. Any files moved in the meantime would then be lost, because they have not been reported yet and
+		// their sources are gone. See TestInboxWaitsForItsOpenEvent in package syncactor.
 		m.call(CheckEvents{m.OpenEvents, m.activity.awaited.tryAgain})
 	case m.activity.pinned:
 		m.call(CheckMounts{m.pass(), m.activity.index})
@@ -188,9 +189,10 @@ func (m *machine) planAndDispatch() {
 	if run.isPlanning() {
 		m.startPlan()
 	}
-	// The move may have copied more files than one event can list, and the recipient may clear the destination after
-	// the first event. If all sources were removed by then, the files in later events would be lost. Remove only one
-	// event's sources, then wait for that event. See TestRecipientClearsTheDestinationOfALargeRun in package syncactor.
+	// The move may have copied more files than one notification can list, and the recipient may clear the destination
+	// after the first notification. If all sources had been removed by then, the remaining files would be lost. So
+	// remove only the sources covered by one notification, and then wait for it to be delivered. See
+	// TestRecipientClearsTheDestinationOfALargeRun in package syncactor.
 	if m.mayNeedSeveralEvents() {
 		m.call(FindEventEnd{Run: run.Number, Table: run.Table, After: run.Early.After})
 		return
@@ -198,15 +200,15 @@ func (m *machine) planAndDispatch() {
 	m.startDispatch()
 }
 
-// isPlanning reports whether the run's table may still grow.
+// isPlanning reports whether the run's plan may still grow.
 func (r *Run) isPlanning() bool { return !r.Planned && r.Step != plan.StepRemove }
 
 // planning is the state of the planner, which runs concurrently with the activity's calls.
 type planning struct {
-	// plan is the number of the plan in progress, 0 for none.
+	// plan identifies the planning attempt in progress, or is 0 if there is none.
 	plan int64
-	// failures counts the failed attempts since the cursor last advanced. The next attempt starts in the first round
-	// after retryAt. reason is shown to the user.
+	// failures counts the failed attempts since planning last made progress. retryAt is the earliest time for the next
+	// attempt, and reason is the explanation shown to the user.
 	failures int
 	retryAt  time.Time
 	reason   string
@@ -257,8 +259,9 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	m.hurry()
 }
 
-// onPlanDelayed shows the wait reason until the next page is planned. The failure is counted, so that a plan is not
-// restarted after its listing exhausts the retries.
+// onPlanDelayed is called when the planner is about to retry a failed listing. It records the cause, which is shown
+// until planning makes progress. It also counts the failure, so that planning is not restarted once the listing has
+// used up its retries.
 func (m *machine) onPlanDelayed(ev PlanDelayed) {
 	if m.isPlanning(ev.Plan) {
 		m.limitRun(m.activity.spec.AfterFailure())
@@ -294,14 +297,14 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 	m.hurry()
 }
 
-// isMistypedHost reports whether a listing failed on an unknown bucket host name that has never worked for this sync.
-// It returns false if the sync has a retry period, because the name may resolve only over a VPN.
+// isMistypedHost reports whether a listing failed because a bucket's host name could not be resolved and has never
+// worked for this sync. It returns false if the sync has a retry period, because the name may resolve only over a VPN.
 func (m *machine) isMistypedHost(err *errcode.Error) bool {
 	listedNothing := m.Index.Len() == 0 && m.run().Cursor.After == ""
 	return err.Reason == errcode.UnknownHost && listedNothing && m.activity.spec.Template.RetryFor == 0
 }
 
-// onDispatched is called when all of the step's pages are finished.
+// onDispatched is called when all batches of the current step have finished.
 func (m *machine) onDispatched() {
 	m.activity.dispatcher = nil
 	switch {
@@ -325,14 +328,14 @@ func (m *machine) endAbortedRun() {
 		m.commitStep()
 		m.endRun(m.Work.Ending, "", run.Table)
 	default:
-		// The run planned only the paths up to its cursor. Copy the remaining paths from the old index, or the sync
-		// would lose track of which of those files it manages.
+		// Planning stopped partway, at the cursor. Carry over the remaining paths from the old index, or the sync would
+		// lose track of which of those files it manages.
 		m.call(CompleteIndex{Run: run.Number, Table: m.Work.Done, Index: m.Index, After: run.Cursor.After})
 	}
 }
 
 // commitStep replaces the run's table with the step's results. The caller must start another step or finish the run
-// while handling the same event, or the next owner would repeat the step on its own results.
+// while handling the same event. Otherwise, a node that takes over would run the step again on its own output.
 func (m *machine) commitStep() {
 	if run := m.run(); !run.DryRun {
 		run.Table = m.Work.Done
@@ -374,7 +377,7 @@ func (m *machine) endStep() {
 	}
 }
 
-// onFoldersDelayed shows the wait reason until the run finishes.
+// onFoldersDelayed records why a folder operation is being retried. The reason is shown until the run finishes.
 func (m *machine) onFoldersDelayed(ev FoldersDelayed) {
 	if a := m.activity; a != nil && a.calling && !a.ended {
 		m.run().Reason = plan.RetryReason("folder removal", ev.Err)
@@ -401,7 +404,7 @@ func (m *machine) confirmAndEnd() {
 func (m *machine) endCompleteRun() {
 	run := m.run()
 	status := m.activity.status
-	// A folder or a copy may have failed after Next chose the status.
+	// A folder operation or a copy may have failed after Next determined the status.
 	if status == StatusSucceeded {
 		status = statusOf(run)
 	}
@@ -459,8 +462,8 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	m.renewEventSalt(run)
 	m.forgetResolvedWarnings(run)
 	outdated := m.Work.Outdated && m.Queued
-	// A run without arrivals creates no event while an earlier event is undelivered; see [State.tasks]. Such a run must
-	// not get a TaskID, because users would look for a task that does not exist.
+	// A run that delivered no files sends no notification while an earlier one is still pending; see [State.tasks]. Do
+	// not set a TaskID for such a run, because it would refer to a task that does not exist.
 	withheld := run.Counts.Arrived == 0 && m.followsOpenEvent(run)
 	if m.Spec.Task != nil && m.isReported(outdated) && !withheld {
 		run.TaskID = m.taskID(run, "task")
@@ -498,7 +501,7 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	m.endActivity()
 }
 
-// wrapUp returns the call to make after a run finishes.
+// wrapUp returns the call that reports a finished run and cleans up after it.
 func (m *machine) wrapUp() WrapUp {
 	run := m.Last()
 	call := WrapUp{
@@ -514,7 +517,7 @@ func (m *machine) wrapUp() WrapUp {
 		call.Tasks, call.Notices, call.Arrivals = m.tasks(run)
 	}
 	if run.Status == StatusHeld {
-		// Keep this run's pages for now, because it writes more pages if it is approved.
+		// Keep this run's stored pages for now, because the run will add to them if its deletions are approved.
 		call.Through--
 	}
 	for i := range m.Past {
@@ -556,10 +559,11 @@ func (m *machine) runEnd() RunEnd {
 	}
 }
 
-// awaitStable delays StepStable. The start time is persisted so that the next owner does not wait again.
+// awaitStable waits before starting StepStable. The start time is persisted, so that a node that takes over does not
+// restart the wait.
 func (m *machine) awaitStable() {
 	run := m.run()
-	// If the previous owner's clock was ahead, the stored time would lengthen the wait by the clock skew. See
+	// If the stored time came from a node whose clock was ahead, it would lengthen the wait by the clock skew. See
 	// TestSlowerClockDoesNotLengthenTheWaitForStableFiles.
 	run.StableAt = earliest(run.StableAt, m.Now.UTC().Add(m.activity.spec.StableFor))
 	run.Reason = fmt.Sprintf("waiting until %s for %s to stop changing",

@@ -7,10 +7,10 @@ import (
 	"godwit/syncs/plan"
 )
 
-// A run's tail is its last pages, as many as fit in the window. In a cluster, tail pages are assigned largest first,
-// because a long batch started last would keep one node busy after the others are done.
+// The tail of a run consists of its last pages, as many as fit in the dispatch window. In a cluster, these pages are
+// assigned largest first, because a long batch started last would keep one node busy after the others are done.
 
-// isTail reports whether the next page belongs to the tail.
+// isTail reports whether the next page is one of the run's last pages, which are assigned largest first.
 func (m *machine) isTail() bool {
 	run := m.run()
 	parallel := m.Nodes > 1 && !m.activity.spec.HasRunLimit()
@@ -37,7 +37,7 @@ func (m *machine) assignTail() {
 	}
 }
 
-// work returns the estimated cost of the page's plan, in bytes.
+// work returns the estimated cost of executing the page, in bytes.
 func (p *dispatchedPage) work() int64 {
 	pending := p.ref.Counts.Pending
 	return pending.Bytes + plan.FileWork*pending.Files

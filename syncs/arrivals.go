@@ -12,18 +12,20 @@ import (
 	"godwit/transfer/task"
 )
 
-// moves reports whether a run's events list the files that arrived, as for a move or a feed. It is true for any run
-// with arrivals, even if the sync was changed to a mirror after the run started.
+// moves reports whether a run's notifications list the delivered files, as they do for a move or a feed. It is true for
+// any run that delivered files that way, even if the sync was changed to a mirror after the run started.
 func (s *State) moves(run *Run) bool { return s.Spec.DeliversOnce() || run.Counts.Arrived > 0 }
 
-// mayHaveUnannouncedFiles reports whether files may have arrived that no event lists yet. Removing the sync waits until
-// those events are created, because the sources may be gone and no other sync would announce the files.
+// mayHaveUnannouncedFiles reports whether files may have been delivered without being listed in a notification yet.
+// Removing the sync waits until those notifications are created, because the source files may be gone and no other sync
+// would report them.
 func (s *Sync) mayHaveUnannouncedFiles() bool {
 	return s.Spec.Task != nil && (s.Active() != nil || s.Work.Announce) && s.moves(s.Last())
 }
 
-// isReported reports whether the last run, which must be finished, creates tasks. An outdated mirror run leaves that to
-// the queued run; see [Work.Outdated]. A move or a feed reports only runs with arrivals or new failures.
+// isReported reports whether the last run, which must be finished, sends notifications. An outdated mirror run leaves
+// that to the queued run; see [Work.Outdated]. A move or a feed reports only runs that delivered files or had new
+// failures.
 func (s *State) isReported(outdated bool) bool {
 	switch run := s.Last(); {
 	case run.DryRun:
@@ -34,7 +36,8 @@ func (s *State) isReported(outdated bool) bool {
 	return !outdated
 }
 
-// mayLeaveTasks reports whether a run skips creating its tasks when it is outdated.
+// mayLeaveTasks reports whether run may skip its notifications if its listing is stale, and let the next run report for
+// both. This is not allowed for dry runs, or for runs whose notifications list the delivered files.
 func (s *State) mayLeaveTasks(run *Run) bool { return !run.DryRun && !s.moves(run) }
 
 // hasNewTrouble reports whether the last run has more failures than the previous run, or a different error.
@@ -65,18 +68,19 @@ func (r *Run) trouble() (code errcode.Code, failures int64) {
 	return code, r.Counts.Done[plan.Failed].Files + r.FolderErrorCount
 }
 
-// Announcement builds the events that list the files that arrived in a run.
+// Announcement builds the notification events that list the files delivered by a run.
 type Announcement struct {
 	run   int64
 	early EarlyEvents
 	first task.State
 	// data holds the fields common to all events.
 	data map[string]any
-	// onlyWithFiles suppresses events that would only report the run's status.
+	// onlyWithFiles is set if an event should be created only when it has files to list, not just to report the run's
+	// status.
 	onlyWithFiles bool
 }
 
-// arrival is a file in an event.
+// arrival describes a delivered file in a notification.
 type arrival struct {
 	Path string `json:"path"`
 	// RawPath is set if the path is not valid UTF-8.
@@ -106,9 +110,9 @@ func arrivalOf(e *plan.Entry) arrival {
 // After returns the last path covered by the run's earlier events.
 func (a *Announcement) After() string { return a.early.After }
 
-// Events yields the events for the pages after [Announcement.After]. It yields at least one, unless the run is still in
-// progress or an earlier event is open. The same pages always produce the same events and ids. An error from pages ends
-// the sequence.
+// Events yields the notification events for the files after [Announcement.After]. It yields at least one, unless the
+// run is still in progress or an earlier event is undelivered. The same pages always produce the same events and IDs.
+// An error from pages ends the sequence.
 func (a *Announcement) Events(pages iter.Seq2[[]plan.Entry, error]) iter.Seq2[task.State, error] {
 	return func(yield func(task.State, error) bool) {
 		named := []arrival{}

@@ -14,7 +14,8 @@ import (
 
 // Concerns holds unacknowledged problems from runs. Each field may be nil.
 type Concerns struct {
-	// Failure is the reason a run did not complete. Warning describes anything else that it may have missed.
+	// Failure is the reason a run did not complete. Warning describes any other way in which the run may have missed
+	// files.
 	Failure *errcode.Error `record:"inherited_failure"`
 	Warning *errcode.Error `record:"inherited_doubt"`
 }
@@ -23,13 +24,14 @@ type Concerns struct {
 type Acknowledged struct {
 	// At is the time a user last acknowledged the whole sync.
 	At time.Time `record:"acknowledged"`
-	// Warnings lists the acknowledged warning kinds, which do not need attention as long as they keep recurring.
+	// Warnings lists the kinds of warnings that were acknowledged. They are not flagged again for as long as they keep
+	// recurring.
 	Warnings []string `record:"acknowledged_doubts"`
 }
 
-// warningKind returns the key that identifies recurrences of a warning. For missing paths, the key includes the
-// message, which contains their count. Otherwise, acknowledging one obsolete list entry would hide the loss of all
-// other listed files.
+// warningKind returns a key that identifies repeats of the same warning. For missing paths, the key includes the
+// message, and thus the number of paths. Otherwise, acknowledging one obsolete entry in the file list would also
+// suppress the warning if all the other listed files disappeared.
 func warningKind(warning *errcode.Error) string {
 	if warning.Code == errcode.ListedMissing {
 		return string(warning.Code) + ": " + warning.Message
@@ -71,7 +73,8 @@ func (s *State) delay(now time.Time) *errcode.Error {
 	return nil
 }
 
-// replacesEarlierResults reports whether the run examines and copies everything again.
+// replacesEarlierResults reports whether the run reexamines all files, and therefore supersedes the results of earlier
+// runs.
 func (r *Run) replacesEarlierResults() bool {
 	return !r.Partial && !r.DryRun && r.Status != StatusCanceled
 }
@@ -80,7 +83,7 @@ func (r *Run) replacesEarlierResults() bool {
 // arrived earlier.
 func (s *State) isIdle(run *Run) bool { return s.Spec.DeliversOnce() && run.Counts.Arrived == 0 }
 
-// concernsBefore returns the concerns from earlier runs that still apply after run, which may be nil.
+// concernsBefore returns the problems from earlier runs that still apply after the given run, which may be nil.
 func (s *State) concernsBefore(run *Run) (c Concerns) {
 	if run == nil {
 		return c
@@ -89,8 +92,9 @@ func (s *State) concernsBefore(run *Run) (c Concerns) {
 	if outlasts {
 		c.Failure = s.Inherited.Failure
 	}
-	// Without isIdle, an inbox's next poll would clear a warning within seconds. Without isRelisting, users would miss
-	// warnings that only the first of two runs can raise, such as an empty destination.
+	// Keep the warning after a run of a move or feed that delivered nothing, or the next poll of the source would clear
+	// it within seconds. Also keep it when a run is repeated because of a stale listing, since some warnings, such as
+	// an empty destination, arise only in the first run.
 	if warning := s.Inherited.Warning; (outlasts || s.isIdle(run) || run.isRelisting()) && warning != nil && !slices.Contains(s.Acknowledged.Warnings, warningKind(warning)) {
 		c.Warning = warning
 	}
@@ -124,14 +128,15 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 	return c
 }
 
-// attentionWarnings returns the reasons why the destination may be missing more than the failed files. An incomplete
-// run's warnings need attention once its failed files have been retried.
+// attentionWarnings returns the warnings of run that need the user's attention, because they suggest that the
+// destination is missing files that were not reported as failed. For an incomplete run, they are flagged only once its
+// failed files have been retried.
 func (s *State) attentionWarnings(run *Run) (warnings []*errcode.Error) {
 	if (run.Status != StatusSucceeded && run.Status != StatusIncomplete) || run.DryRun {
 		return nil
 	}
-	// This comes first because it is not in warningsOf, and a command prints only one additional warning. A move within
-	// one location has its own warning for symlinks.
+	// Put the warning about skipped symlinks first, because a command prints only one warning in addition to those from
+	// warningsOf. A move within one disk or server has its own warning for symlinks.
 	if n := run.Counts.SkippedLinks; n > 0 && s.Spec.Links == "" && !keepsLinks(&s.Spec, run) {
 		warnings = append(warnings, errcode.Errorf(errcode.LinksSkipped, "skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
 	}
@@ -146,7 +151,7 @@ func (s *State) attentionWarnings(run *Run) (warnings []*errcode.Error) {
 	return warnings
 }
 
-// inheritConcerns carries over the last run's unresolved concerns, in case the next run does not supersede them.
+// inheritConcerns carries over the last run's unresolved problems, in case the next run does not supersede them.
 func (s *State) inheritConcerns(last, next *Run) {
 	s.Inherited = s.concernsBefore(last)
 	own := s.concernsOf(last)
@@ -158,7 +163,7 @@ func (s *State) inheritConcerns(last, next *Run) {
 	s.Inherited.Warning = cmp.Or(ofEarlierRun(own.Warning, last), s.Inherited.Warning)
 }
 
-// ofEarlierRun rewords a concern, which may be nil, for display with later runs.
+// ofEarlierRun rewords a problem so that it can be shown alongside later runs. It accepts nil.
 func ofEarlierRun(concern *errcode.Error, run *Run) *errcode.Error {
 	if concern == nil {
 		return nil
@@ -189,7 +194,8 @@ func (s *State) forgetResolvedWarnings(run *Run) {
 // acknowledge handles an [Acknowledge].
 func (m *machine) acknowledge(ev Acknowledge) {
 	var seen []*errcode.Error
-	// A run's result is not visible to users until it is announced.
+	// The last run can be acknowledged only after its notifications have been created, because until then users cannot
+	// see its result.
 	if last := m.Last(); last != nil && last.Status.Ended() && !m.Work.Announce && (ev.Run == 0 || ev.Run == last.Number) {
 		seen = m.attentionWarnings(last)
 		last.Acknowledged = m.Now.UTC()

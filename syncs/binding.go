@@ -6,8 +6,9 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// This file binds a run to a preview. A bound run replaces, deletes and removes only the files shown in the preview,
-// and only if their versions are unchanged. Any other such file fails and is left untouched.
+// This file restricts a run to the changes shown by an earlier dry run (a preview). A run that is bound to a preview
+// overwrites or deletes a file only if the preview showed that change and the file is unmodified since. Any other file
+// that it would overwrite or delete is reported as failed and left untouched.
 
 // PreviewID identifies a preview.
 type PreviewID struct {
@@ -15,7 +16,8 @@ type PreviewID struct {
 	Run  int64
 }
 
-// Bind returns the binding to the preview with the given number, for a run with the given settings.
+// Bind returns a Binding that restricts a run with the given settings to the changes shown by the dry run with the
+// given number.
 func (s *State) Bind(number int64, spec *plan.Spec) (*plan.Binding, *errcode.Error) {
 	p := s.Preview
 	switch {
@@ -34,14 +36,14 @@ func PreviewGone(name string) *errcode.Error {
 	return errcode.Errorf(errcode.State, "dry run of %s expired or was replaced; run it again", namespace.Plain(name))
 }
 
-// IsBound reports whether an unfinished run is bound to a preview.
+// IsBound reports whether an unfinished run is restricted to the changes shown by a dry run.
 func (s *State) IsBound() bool {
 	active := s.Active()
 	return s.QueuedBinding != nil || (active != nil && active.Binding != nil)
 }
 
-// bind applies a request's binding, which may be nil, to the run about to be queued. The binding also applies to an
-// unfinished run that the request resumes.
+// bind applies a request's dry-run restriction, which may be nil, to the run about to be queued. The restriction also
+// applies to an unfinished run that the request resumes.
 func (m *machine) bind(b *plan.Binding) {
 	m.QueuedBinding = b
 	if active := m.Active(); active != nil && b != nil && m.waits() {
@@ -49,7 +51,8 @@ func (m *machine) bind(b *plan.Binding) {
 	}
 }
 
-// onPreviewCopied binds the run to its own copy of the preview so that it can start.
+// onPreviewCopied is called once the dry run's plan has been copied to the run's own storage. It makes the run use that
+// copy, after which the run can start.
 func (m *machine) onPreviewCopied(table plan.Table) {
 	run := m.Last()
 	own := &plan.Binding{Table: table}

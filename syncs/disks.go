@@ -8,8 +8,9 @@ import (
 )
 
 // Several disks, such as camera cards or backup disks, may be mounted at the same mount point at different times. A run
-// is bound to the disks found when it was requested, or else to those it finds on its first check. So is its automatic
-// follow-up run. Any other disk counts as not mounted. A mirror keeps a separate index for each destination disk.
+// is tied to the disks that were mounted when it was requested or, failing that, when it first checks. The same applies
+// to its automatic follow-up run. Any other disk is treated as not mounted. A mirror keeps a separate index for each
+// destination disk.
 
 // maxDiskIndexes limits the length of [State.OtherIndexes].
 const maxDiskIndexes = 15
@@ -21,16 +22,17 @@ type DiskIndex struct {
 	Index plan.Table `record:"index"`
 }
 
-// takeDisks binds the run about to be queued to the disks found by its request. An unfinished run for another disk is
-// canceled, or today's backup would be stuck behind a run waiting for last week's disk.
+// takeDisks ties the run about to be queued to the disks that were mounted when it was requested. It cancels an
+// unfinished run for a different disk; otherwise today's backup would be stuck behind a run waiting for last week's
+// disk.
 func (m *machine) takeDisks(found request.Disks) {
 	queued := m.QueuedDisks
 	if active := m.Active(); active != nil && active.Disks.Differ(found) {
 		m.cancelRun()
 		queued = queued.Or(active.Disks)
 	}
-	// A repeated command waits for the queued run. Renumber that run, or the command would report the next disk's
-	// success as its own.
+	// An earlier command may be waiting for the queued run on a different disk. Renumber the run, so that the command
+	// does not report the new disk's success as its own.
 	if queued.Differ(found) {
 		m.Requeue()
 	}
@@ -43,14 +45,15 @@ func (s *Sync) yieldsToOtherDisk(run *Run) bool {
 	return s.Work.Ending == StatusCanceled && s.Queued && run.Disks.Differ(s.QueuedDisks)
 }
 
-// keepDisks binds the next run to the last run's disks, unless its request found different ones.
+// keepDisks makes the next run use the same disks as the last run, unless different ones were mounted when it was
+// requested.
 func (m *machine) keepDisks() {
 	if last := m.Last(); last != nil {
 		m.QueuedDisks = m.QueuedDisks.Or(m.stillNeeded(last.Disks))
 	}
 }
 
-// passOnDisks binds the queued run to the disks of the run that just finished.
+// passOnDisks makes the queued run use the same disks as the run that just finished.
 func (m *machine) passOnDisks(run *Run) {
 	if !m.Queued {
 		return
@@ -61,7 +64,8 @@ func (m *machine) passOnDisks(run *Run) {
 	m.keepDisks()
 }
 
-// stillNeeded returns disks without the source disk if the sync's source has changed.
+// stillNeeded returns those of the given disks that the next run must still use. If the sync has switched to a new
+// source, the old source disk is no longer required.
 func (m *machine) stillNeeded(disks request.Disks) request.Disks {
 	if m.SourceChange.BlocksRuns() {
 		disks.Source = request.Disk{}
@@ -69,8 +73,8 @@ func (m *machine) stillNeeded(disks request.Disks) request.Disks {
 	return disks
 }
 
-// releaseDisks lets an untouched run of a scheduled sync restart on any disk. The next run would accept any disk too,
-// but cannot start while this run is waiting.
+// releaseDisks lets a scheduled sync's run restart on whichever disks are mounted, provided that it has no results yet.
+// Otherwise it would keep waiting for its original disk and block the next scheduled run, which would accept any disk.
 func (m *machine) releaseDisks() {
 	scheduled := m.Spec.Every != 0 || m.Spec.Cron != ""
 	if run := m.Last(); scheduled && run.isUntouched() {
@@ -85,7 +89,7 @@ func (m *machine) requireDisks() {
 	m.activity.spec = &spec
 }
 
-// onDisksFound binds the run to the disks found, unless it is already bound, and selects its index.
+// onDisksFound ties the run to the mounted disks, unless it already has disks, and selects the matching index.
 func (m *machine) onDisksFound(found request.Disks) {
 	run := m.run()
 	run.Disks = run.Disks.Or(found.Identified())
@@ -111,8 +115,8 @@ func (s *State) IndexFor(uuid string) plan.Table {
 
 // otherIndexFor returns the position of a disk's index in OtherIndexes, or -1 if the disk uses Index. A new disk starts
 // with an existing index, because it may have been written before its UUID was known, or be a clone of another disk.
-// This is safe because a file that differs from its entry is not treated as managed by the sync. A feed has only one
-// index, or it would deliver each file once per disk.
+// This is safe because the sync does not claim files that differ from their index entries. A feed has only one index;
+// otherwise it would deliver each file once per disk.
 func (s *State) otherIndexFor(uuid string) int {
 	if uuid == s.IndexDisk || s.Spec.DeliversOnce() {
 		return -1

@@ -9,12 +9,12 @@ type EarlierRun struct {
 	Counts plan.Counts `record:"counts"`
 	// RenamedFolders is copied from the [Run].
 	RenamedFolders int64 `record:"renamed_folders"`
-	// Table is retained as long as the later run's table.
+	// Table is the earlier run's report, which is kept for as long as the later run's.
 	Table plan.Table `record:"table"`
 }
 
-// Carried lists the outcomes that are carried over from an earlier run. The later run sees those files as unchanged or
-// not at all.
+// Carried lists the outcomes that are copied from an [EarlierRun] into the report of the run that follows it. They
+// would otherwise be lost, because the later run finds those files unchanged or does not see them at all.
 var Carried = []plan.Outcome{plan.New, plan.Changed, plan.Repaired, plan.Adopted, plan.Deleted}
 
 // Total returns the run's counts. Once the run is finished, they include the counts of its earlier run.

@@ -8,9 +8,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// Effect is an output of [Apply]: an action that the caller must execute, in order. Effects after a Persist wait until
-// the record is written, and are dropped if another owner wrote it. An effect shares no mutable data with the sync.
-// After a crash, any effect may be repeated.
+// Effect is an action that [Apply] asks the caller to perform. Effects must be executed in order. Those after a Persist
+// wait until the record is written, and are dropped if another node has written it instead. An effect shares no mutable
+// data with the sync. After a crash, any effect may be repeated.
 type Effect interface{ effect() }
 
 // Effects other than calls.
@@ -29,7 +29,8 @@ type (
 		Pass
 		Plan  int64
 		Index plan.Table
-		// Apart is [State.Apart]. Emptied is true if earlier runs may have moved all source files.
+		// Apart is true if a move's source and destination are already known to be different folders; see
+		// [State.Apart]. Emptied is true if earlier runs may have moved all source files.
 		Apart, Emptied bool
 		// First is true if no run has succeeded yet, not counting dry runs.
 		First bool
@@ -38,7 +39,7 @@ type (
 	DeleteBatches struct{ IDs []string }
 	// ReportHealth reports the sync's health. Health is nil if there is nothing to monitor.
 	ReportHealth struct{ Health *Health }
-	// ReportEnd reports that a run finished and its tasks were created.
+	// ReportEnd reports that a run has finished and its notifications have been created.
 	ReportEnd struct {
 		DryRun bool
 		// Relisted is true if a second run will list the source again and report the result for both.
@@ -47,13 +48,14 @@ type (
 		// Removed is the number of source files that the run removed or archived.
 		Removed int64
 	}
-	// ReportSilence creates the tasks that report a missed --expect-every deadline. It may run concurrently with a
-	// call. The response is SilenceReported.
+	// ReportSilence sends the notifications for a missed --expect-every deadline. It may run concurrently with a Call.
+	// The response is SilenceReported.
 	ReportSilence struct {
 		// From is the time at which the deadline passed.
 		From          time.Time
 		Notifications []task.State
-		// Event may be nil. It is omitted if one of the events in Unless is still open.
+		// Event is the event for the sync's webhook or command, or nil. It is not sent if any of the events in Unless
+		// is still undelivered.
 		Event  *task.State
 		Unless []EventSeries
 	}
@@ -69,7 +71,7 @@ type Pass struct {
 	// Spec holds the settings, with the source at its pinned revision.
 	Spec *plan.Spec
 	Run  Run
-	// Began is the time at which the current owner started the step.
+	// Began is when this node started executing the step.
 	Began time.Time
 }
 
@@ -78,7 +80,7 @@ func (p *Pass) Rules() *plan.Rules {
 	rules := p.Spec.Rules(p.Run.Number, p.Run.Started)
 	rules.Now = func() time.Time { return p.Began }
 	rules.Partial = p.Run.Partial
-	// A dry run does not wait for stable files. It shows what a run would do after that wait.
+	// A dry run does not wait for files to stop changing. It shows what a real run would do after that wait.
 	if p.Run.DryRun {
 		rules.StableFor = 0
 	}
@@ -119,7 +121,8 @@ type (
 		After string
 		Limit int
 	}
-	// PreparePage applies [plan.Rules.PrepareStep] or a [plan.Release] to a page. The result is PagePrepared.
+	// PreparePage chooses the current step's actions for a page, using [plan.Rules.PrepareStep] or a [plan.Release].
+	// The result is PagePrepared.
 	PreparePage struct {
 		Pass
 		Ref   plan.PageRef
@@ -142,8 +145,8 @@ type (
 		// Done holds the run's results, which identify the folders that a move emptied.
 		Done plan.Table
 	}
-	// CheckEvents finds an event that is still open. If TryAgain is not "", it first requests an extra delivery attempt
-	// for that event. The result is EventsChecked.
+	// CheckEvents looks for a notification that is still undelivered. If TryAgain is not "", it first requests an extra
+	// delivery attempt for the notification with that ID. The result is EventsChecked.
 	CheckEvents struct {
 		Events   []EventSeries
 		TryAgain string
@@ -156,32 +159,35 @@ type (
 		Table        plan.Table
 		FolderErrors []plan.FolderError
 	}
-	// FindEventEnd applies [plan.EventEnd] to a run's pages, starting after a path. The result is EventEndFound.
+	// FindEventEnd uses [plan.EventEnd] to find the last path that fits in the next notification, starting after a
+	// given path. The result is EventEndFound.
 	FindEventEnd struct {
 		Run   int64
 		Table plan.Table
 		After string
 	}
-	// ConfirmArrivals checks the copies of the arrivals in a table and applies [plan.Confirmation.Decide]. Unmounted is
-	// true if the destination disk was unmounted during the run. The result is ArrivalsConfirmed.
+	// ConfirmArrivals checks that the delivered files in a table still exist at the destination, and applies
+	// [plan.Confirmation.Decide] to each. Unmounted is true if the destination disk was unmounted during the run. The
+	// result is ArrivalsConfirmed.
 	ConfirmArrivals struct {
 		Pass
 		Table        plan.Table
 		Confirmation plan.Confirmation
 		Unmounted    bool
 	}
-	// Announce creates events before a run finishes. The result is Announced.
+	// Announce creates notifications for the files delivered so far, before the run finishes. The result is Announced.
 	Announce struct {
 		Arrivals *Announcement
 		Table    plan.Table
 	}
-	// CopyPreview copies a preview's destructive entries into a run's pages. The result is PreviewCopied.
+	// CopyPreview copies the overwrites and deletions planned by a dry run into a run's own pages. The result is
+	// PreviewCopied.
 	CopyPreview struct {
 		Run  int64
 		From plan.Binding
 	}
-	// CompactReport copies the readable changes of a past run into a run's pages. The result is always ReportCompacted,
-	// never CallFailed.
+	// CompactReport shrinks the report of the run Past to just its changes, and stores them as pages of Run. Changes
+	// that cannot be read are left out, so the result is always ReportCompacted, never CallFailed.
 	CompactReport struct {
 		Run  int64
 		Past Run
@@ -192,15 +198,16 @@ type (
 		Table, Index plan.Table
 		After        string
 	}
-	// RewriteIndex applies [plan.Trust.Apply] to the index of the sync identified by Of and Created, and stores the
-	// output as a run's pages. The result is IndexRewritten.
+	// RewriteIndex adapts an index to a new source or server by clearing the file versions that are no longer valid;
+	// see [plan.Trust.Apply]. Of and Created identify the sync that owns the index. The new index is stored as pages of
+	// Run. The result is IndexRewritten.
 	RewriteIndex struct {
 		Run     int64
 		Index   plan.Table
 		Of      string
 		Created time.Time
 		Trust   plan.Trust
-		// RemoveTransfers causes the sync's transfers to be removed first.
+		// RemoveTransfers is true if the sync's transfers must be removed before the index is rewritten.
 		RemoveTransfers bool
 	}
 )
@@ -211,22 +218,22 @@ type (
 	PauseBatches struct{ IDs []string }
 	// RemovePreviews removes the pages of the runs numbered between After and Before.
 	RemovePreviews struct{ After, Before int64 }
-	// RemovePredecessor deletes the sync whose index was taken over.
+	// RemovePredecessor deletes the old sync after this sync has taken over its index.
 	RemovePredecessor struct{ Name string }
-	// WrapUp logs a finished run, creates its tasks and removes the data that it no longer needs.
+	// WrapUp logs a finished run, sends its notifications, and removes the data that is no longer needed.
 	WrapUp struct {
 		Spec            *plan.Spec
 		Ended           RunEnd
 		Batches         []string
 		RemoveTransfers bool
 		Tasks           []task.State
-		// Notices is nil if the run is not reported.
+		// Notices is nil if no notifications should be sent for the run.
 		Notices *Notices
-		// Arrivals builds a move's events. It is nil if there are none.
+		// Arrivals builds the notifications that list the moved files. It is nil if there are none.
 		Arrivals *Announcement
 		// Idle is true if the run left nothing to clean up.
 		Idle bool
-		// The pages of the runs up to Through are removed, except for those in Keep.
+		// The stored pages of all runs numbered up to Through are removed, except for those in Keep.
 		Through int64
 		Keep    []plan.Table
 	}
@@ -326,7 +333,8 @@ func (RemovePredecessor) call() {}
 func (WrapUp) call()            {}
 func (Purge) call()             {}
 
-// StepSpec returns the settings for the files of the current step. After the deletions, a full destination stops the run.
+// StepSpec returns the settings to use for files in the current step. It turns off IgnoreErrors in the step after the
+// deletions, so that a full destination stops the run.
 func (p *Pass) StepSpec() plan.Spec {
 	spec := *p.Spec
 	spec.IgnoreErrors = spec.IgnoreErrors && p.Run.Step != plan.StepUnblock

@@ -22,11 +22,11 @@ type (
 		Replace bool
 		// BasedOn is the [Sealed.Version] of the settings that Spec was derived from, or empty.
 		BasedOn []byte
-		// Run also requests a run.
+		// Run requests a run in addition to creating the sync.
 		Run bool
-		// Binding binds the requested run to a preview. It may be nil.
+		// Binding restricts the requested run to the changes shown by a dry run. It may be nil.
 		Binding *plan.Binding
-		// Disks are the disks found at request time, if Run is set.
+		// Disks identifies the disks that were mounted when the request was made. It is used only if Run is set.
 		Disks request.Disks
 		// Takeover is set if the sync takes over the index of another sync.
 		Takeover *plan.SourceChange
@@ -38,13 +38,15 @@ type (
 		DryRun bool
 		// Files restricts the run to these paths. If it is empty, the run covers all paths.
 		Files []string
-		// Disks are the disks found at request time.
+		// Disks identifies the disks that were mounted when the request was made.
 		Disks request.Disks
-		// Retry sets the Retry flag of the run's [Scope].
+		// Retry is true if Files lists the files that failed in the previous run; see [Scope].
 		Retry bool
-		// Binding binds the run to a preview. It may be nil.
+		// Binding restricts the run to the changes shown by a dry run. It may be nil.
 		Binding *plan.Binding
-		// KeepSubmission marks an automatic run, which repeats the last [plan.Submission] for all paths.
+		// KeepSubmission is set if the run was started automatically rather than by a user. Such a run covers all paths
+		// and keeps the time of the user's last request, which limits what it may overwrite or delete; see
+		// [plan.Submission].
 		KeepSubmission bool
 	}
 	// Pause stops the active run and the schedule.
@@ -53,15 +55,15 @@ type (
 	Interrupt struct{}
 	// Resume unpauses the sync. An unfinished run gets a follow-up run.
 	Resume struct {
-		// Followed is true if the caller watched the run until its node moved to another process, so the run does not
-		// count as delayed.
+		// Followed is true if the caller was watching the run when it was handed off to another process. Such a run
+		// does not count as delayed.
 		Followed bool
 	}
 	// Cancel cancels the active run and drops the queued run. If a preview is in progress while the sync's runs are
 	// waiting for a user, it cancels only the preview.
 	Cancel struct{}
-	// Approve lets the last run execute its held deletions. Run must be that run's number, or 0. By is the caller's
-	// name, or "". A new run follows unless OnlyDeletions is set.
+	// Approve allows the last run to execute the deletions that are awaiting approval. Run must be that run's number,
+	// or 0. By is the caller's name, or "". A new run follows unless OnlyDeletions is set.
 	Approve struct {
 		Run           int64
 		By, ByUser    string
@@ -90,7 +92,7 @@ type (
 	Forgotten struct{}
 	// PagePlanned reports that the planner stored a page.
 	PagePlanned struct {
-		// Plan is the plan number from StartPlan.
+		// Plan identifies the planning attempt, as passed to StartPlan.
 		Plan int64
 		// Table holds all of the run's pages so far, and Cursor is the position after them.
 		Table  plan.Table
@@ -99,7 +101,8 @@ type (
 		FolderErrors []plan.FolderError
 		Predicted    plan.Counts
 		IndexLost    bool
-		// Apart is the new value of [State.Apart].
+		// Apart is true if a move's source and destination are known to be different folders. It is saved in
+		// [State.Apart].
 		Apart bool
 	}
 	// PlanDelayed reports that the planner is waiting to retry a listing request.
@@ -135,10 +138,11 @@ type (
 	CallEnded struct{}
 	// CallFailed is the result of a call that failed permanently.
 	CallFailed struct{ Err *errcode.Error }
-	// SourcePinned holds the source at its current revision, or "" if the source has no revisions.
+	// SourcePinned holds the source pinned to its current revision, or "" if the source has no revisions.
 	SourcePinned struct{ Source string }
-	// MountsChecked holds the new value of Run.Mounts, the currently mounted disks, a folder error for each missing
-	// disk, and the remotes.
+	// MountsChecked is the result of CheckMounts. Mounts is the new value of Run.Mounts, and Disks identifies the disks
+	// that are mounted now. FolderErrors has an error for each missing disk. Remotes holds the current settings of the
+	// sync's remotes.
 	MountsChecked struct {
 		Mounts       []string
 		Disks        request.Disks
@@ -168,30 +172,33 @@ type (
 		// SourceMayHide is [plan.Findings.SourceMayHide].
 		SourceMayHide bool
 	}
-	// EventsChecked holds the id of an open event, or "" if there is none. NextAttempt is zero unless a delivery retry
-	// is scheduled. Failed is true if the final delivery attempt failed.
+	// EventsChecked holds the ID of an undelivered notification, or "" if there is none. NextAttempt is zero unless a
+	// retry is scheduled. Failed is true if the final delivery attempt failed.
 	EventsChecked struct {
 		Open        string
 		NextAttempt time.Time
 		Failed      bool
 	}
-	// EventsTried lists the series that have no open events left.
+	// EventsTried is the result of TryEvents. Ended lists the series in which no notification is still awaiting
+	// delivery.
 	EventsTried struct{ Ended []EventSeries }
 	// FailuresFound lists a run's failures, most frequent first.
 	FailuresFound struct{ Failures []plan.Failure }
 	// EventEndFound holds the result of [plan.EventEnd].
 	EventEndFound struct{ Last string }
-	// ArrivalsConfirmed holds the table after its arrivals were checked.
+	// ArrivalsConfirmed holds the updated table after the delivered files were checked.
 	ArrivalsConfirmed struct{ Table plan.Table }
 	// ReportCompacted holds the compacted pages of a past run.
 	ReportCompacted struct{ Table plan.Table }
 	// Announced holds the number of events created.
 	Announced struct{ Events int }
-	// PreviewCopied holds the table of the copied preview.
+	// PreviewCopied holds the run's own copy of the dry run's plan.
 	PreviewCopied struct{ Table plan.Table }
-	// IndexCompleted holds the index left by an unfinished run.
+	// IndexCompleted holds the new index after a run that stopped early: its own results, followed by the rest of the
+	// old index.
 	IndexCompleted struct{ Index plan.Table }
-	// IndexRewritten holds the index with its source versions removed, and its number of files.
+	// IndexRewritten is the result of RewriteIndex. Index is the new index, without the source versions that are no
+	// longer valid, and Files is the number of files in it.
 	IndexRewritten struct {
 		Index plan.Table
 		Files int64
@@ -218,7 +225,7 @@ type BatchStatus struct {
 	Paused bool
 	// Failing is true if a copy attempt failed and the file is waiting for a retry.
 	Failing bool
-	// Delayed is true if the batch was delayed or was notified that the run was.
+	// Delayed is true if the batch itself was delayed, or was told that its run was delayed.
 	Delayed bool
 	// Result is nil until the batch finishes. Err is then the error that made it give up, if any.
 	Result *plan.PageRef

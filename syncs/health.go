@@ -8,31 +8,32 @@ import (
 	"godwit/transfer/schedule"
 )
 
-// A run is late if it takes more than twice as long as the longest retained successful run. The timeout is at least
-// minTimeout, or firstTimeout if there is no such run. Both minimums are capped at the time until the next scheduled
-// run.
+// A run is late if it takes more than twice as long as the longest successful run in the history. This timeout is at
+// least minTimeout or, if no run has succeeded, firstTimeout. Both minimums are capped at the time until the next
+// scheduled run.
 const (
 	minTimeout   = time.Hour
 	firstTimeout = 24 * time.Hour
 )
 
-// Health is the monitoring data for a sync. It is derived from the record alone, so every owner reports the same
+// Health is the monitoring data for a sync. It is derived only from the stored record, so every node reports the same
 // values. Dry runs are ignored.
 type Health struct {
 	// Lasting is true if the sync copies files and has a user-chosen name, a schedule or --expect-every. Only such
-	// syncs are monitored by name. The number of other syncs is unbounded, because each pair of folders gets its own.
+	// syncs are monitored individually, because there can be any number of the others: one for each pair of folders
+	// ever copied.
 	Lasting bool
 	Paused  bool
 	// LastSuccess is zero if no run has succeeded, and LastStatus is "" if none has finished.
 	LastSuccess time.Time
 	LastStatus  Status
-	// Deadline is the time by which the active run, or else the next scheduled run, should finish. Overdue is the time
-	// of the second scheduled run after the last success. Zero means never.
+	// Deadline is the time by which the active run should finish or, if there is none, the next scheduled run. Overdue
+	// is when the second scheduled run after the last success is due. A zero time means never.
 	Deadline, Overdue time.Time
-	// LastArrival is copied from the [State], and SilentFrom is [State.SilentFrom].
+	// LastArrival and SilentFrom are copied from the [State]; see [State.SilentFrom].
 	LastArrival, SilentFrom time.Time
-	// TroubledFrom is the time from which the sync needs attention for a reason other than being stopped by a user.
-	// Zero means never.
+	// TroubledFrom is the time at which the sync starts to need attention for a reason other than being stopped by a
+	// user. Zero means never.
 	TroubledFrom time.Time
 }
 
@@ -102,7 +103,8 @@ func (s *Sync) due(zone *time.Location) time.Time {
 	case s.Active() != nil, s.Work.Announce:
 		return cmp.Or(last.Approved, last.Started)
 	case s.Queued && last != nil:
-		// NextRun advances even if the queued run never starts, so a deadline based on it would never pass.
+		// Do not use NextRun, which keeps advancing even if the queued run never starts, so the deadline would never
+		// pass.
 		return s.runAfter(last.Started, zone)
 	case s.Queued:
 		return s.Created

@@ -22,18 +22,20 @@ const (
 	// past runs.
 	MaxRunChanges  = 250_000
 	MaxPastEntries = 2_000_000
-	// maxPastBytes limits the size of the history within the record. Each run and each page reference takes about
-	// pastItemBytes, plus its strings.
+	// maxPastBytes limits the size of the run history in the sync's record. Each run and each page reference is
+	// estimated at pastItemBytes plus the length of its strings.
 	maxPastBytes  = 512 << 10
 	pastItemBytes = 200
 )
 
-// PastRun is a run in the history. Its table contains at least the entries for which [plan.Entry.ChangedIn] is true.
+// PastRun is a run in the sync's history. Its stored report contains at least the entries for which
+// [plan.Entry.ChangedIn] is true.
 type PastRun struct {
 	Run `record:"run"`
-	// Compact is true if the table does not need compaction.
+	// Compact is true if the run's stored report has already been reduced to its changes, or if reducing it would save
+	// little space.
 	Compact bool `record:"compact"`
-	// Omitted is the number of changes missing from the table.
+	// Omitted is the number of changes that were left out of the stored report.
 	Omitted int64 `record:"omitted"`
 }
 
@@ -110,8 +112,8 @@ func (s *State) trimHistory() {
 	s.Past = kept
 }
 
-// size returns the number of entries in the run's pages and the run's approximate size in the record. Both are 0 until
-// the run is compacted.
+// size returns the number of entries in the run's stored report, and the approximate number of bytes that the run takes
+// in the sync's record. Both are 0 until the run is compacted.
 func (p *PastRun) size() (entries int64, bytes int) {
 	if !p.Compact {
 		return 0, 0
@@ -131,7 +133,7 @@ func (p *PastRun) size() (entries int64, bytes int) {
 
 func newestFirst(a, b Run) int { return cmp.Compare(b.Number, a.Number) }
 
-// KeptRuns returns the runs visible to users, newest first: the history, the latest runs and the preview.
+// KeptRuns returns all runs that are visible to users, newest first, including the history and any dry run.
 func (s *State) KeptRuns() []Run {
 	all := slices.Clone(s.Runs[:min(len(s.Runs), s.historyLength())])
 	if s.Preview != nil {
@@ -159,7 +161,7 @@ func (s *State) PastReport(number int64) *PastRun {
 	return nil
 }
 
-// startWrapUp compacts the history, and then wraps up the run.
+// startWrapUp compacts the run history, and then reports the finished run and cleans up after it.
 func (m *machine) startWrapUp() {
 	if i := m.uncompacted(); i >= 0 {
 		m.call(CompactReport{Run: m.Last().Number, Past: m.Past[i].Run})
@@ -172,7 +174,7 @@ func (s *State) uncompacted() int {
 	return slices.IndexFunc(s.Past, func(p PastRun) bool { return !p.Compact })
 }
 
-// onReportCompacted records the new pages before the wrap-up removes the old ones.
+// onReportCompacted records the compacted report before cleanup removes the original.
 func (m *machine) onReportCompacted(table plan.Table) {
 	m.Past = slices.Clone(m.Past)
 	past := &m.Past[m.uncompacted()]

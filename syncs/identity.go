@@ -17,7 +17,7 @@ import (
 // Options determine how they get there, so a command may resume its sync with different options.
 // TestEveryFieldIsIdentityOrOption classifies each field.
 
-// DetachedLabel marks a one-off sync that continues on an on-demand node after its command exits.
+// DetachedLabel marks a one-off sync that keeps running in the background after the command that started it exits.
 const DetachedLabel = "detached"
 
 // identityOf returns a string that is equal for normalized specs that describe the same job.
@@ -34,14 +34,15 @@ func identityOf(s *plan.Spec) string {
 	})
 }
 
-// familyOf returns the part of the identity that stays the same when a user corrects a command: the folders, the files
-// selected in them by name, and whether the files are moved.
+// familyOf returns the settings that are expected to stay the same when a user reruns a command with corrections: the
+// two folders, the include patterns and file list, and whether files are moved.
 func familyOf(s *plan.Spec) string {
 	folders := []string{plan.FolderOf(s.Template.Source), plan.FolderOf(s.Template.Destination)}
 	return fmt.Sprintf("%q %q %q %t", folders, s.Filter.Include, s.Filter.Files, s.RemoveSource)
 }
 
-// serverOf identifies the server and user of a source or destination, where its URL does not.
+// serverOf returns a string that identifies the server and user of a source or destination, for cases where its URL
+// does not.
 func serverOf(e place.End, site string) string {
 	server := ""
 	if e.Scheme().HasBuckets() && !e.Account.HasOwnServer() {
@@ -50,7 +51,7 @@ func serverOf(e place.End, site string) string {
 	return fmt.Sprintf("%q", []string{server, e.Account.Identity(), e.UserKey()})
 }
 
-// CheckCommand returns an error unless command is one that copies folders with a one-off sync.
+// CheckCommand returns an error unless command is one of the commands that use a one-off sync to copy folders.
 func CheckCommand(command string) *errcode.Error {
 	if !slices.Contains([]string{"cp", "get", "mv"}, command) {
 		return errcode.Invalid(errcode.Enum, "command", "command must be cp, get or mv")
@@ -58,7 +59,8 @@ func CheckCommand(command string) *errcode.Error {
 	return nil
 }
 
-// FamilyPrefix returns the common prefix of the names that [NameFor] generates for a family.
+// FamilyPrefix returns the prefix shared by all names that [NameFor] generates for the same command, folders and file
+// selection.
 func FamilyPrefix(s *plan.Spec, command string) string { return command + "-" + shortHash(familyOf(s)) }
 
 func shortHash(text string) string {
@@ -66,9 +68,9 @@ func shortHash(text string) string {
 	return fmt.Sprintf("%x", sum[:4])
 }
 
-// NameFor returns the unqualified name of the sync that a command uses for a normalized spec. known holds the syncs
-// whose names have the [FamilyPrefix], plus the sync with the name that release 0.5.0 generated for this spec. See
-// [Sync] for onDemand.
+// NameFor returns the unqualified name of the sync that a command should use for a normalized spec. known must hold the
+// existing syncs whose names start with [FamilyPrefix], plus any sync with the name that release 0.5.0 generated for
+// this spec. onDemand has the same meaning as in [Sync].
 func NameFor(s *plan.Spec, command string, known []*State, onDemand bool) string {
 	// A legacy name may refer to the sync that "godwit sync" created for these folders. A copy command must not reuse
 	// that sync, because it would replace the settings.
@@ -79,15 +81,15 @@ func NameFor(s *plan.Spec, command string, known []*State, onDemand bool) string
 			return namespace.Plain(other.Spec.Name)
 		}
 	}
-	// A user who interrupted cp -r may repeat it with a different --exclude. As a separate sync, that command would
-	// fail on the large files that the interrupted sync still holds. See TestNameFor.
+	// A user who interrupted cp -r may rerun it with a different --exclude. Reuse the interrupted sync, because a new
+	// one would fail on the large files whose transfers the old one still owns. See TestNameFor.
 	for _, other := range known {
 		if onDemand && other.isAbandoned() && familyOf(&other.Spec) == familyOf(s) && s.SameEnds(&other.Spec) {
 			return namespace.Plain(other.Spec.Name)
 		}
 	}
-	// A sync that was resumed with a different selection, as above, keeps its original name. If the name is taken,
-	// derive another one so that the command does not replace that sync's settings.
+	// A sync that was resumed with a different filter keeps its original name, so the generated name may already be
+	// taken. If so, derive another one, so that the command does not replace that sync's settings.
 	for {
 		name := FamilyPrefix(s, command) + shortHash(identity)
 		if !slices.ContainsFunc(known, func(other *State) bool { return strings.HasSuffix(other.Spec.Name, name) }) {
@@ -97,8 +99,8 @@ func NameFor(s *plan.Spec, command string, known []*State, onDemand bool) string
 	}
 }
 
-// isAbandoned reports whether a one-off sync's command has told the user that the sync did not complete. The result is
-// meaningful only on an on-demand node.
+// isAbandoned reports whether a one-off sync did not complete and its command has already reported that to the user.
+// The result is meaningful only when running without a server.
 func (s *State) isAbandoned() bool {
 	last := s.Last()
 	if last == nil || !s.Spec.OneOff() || s.Spec.Template.Labels[DetachedLabel] != "" {
@@ -110,9 +112,9 @@ func (s *State) isAbandoned() bool {
 	return last.Status != StatusSucceeded
 }
 
-// checkNotCanceling rejects a command's settings if they would cancel another command's run. That command may be
-// detached, so its user would never find out that the files did not arrive. Named or scheduled syncs are exempt,
-// because they are meant to be changed. See TestCommandDoesNotCancelAnother.
+// checkNotCanceling rejects a command's settings if applying them would cancel another command's run. The other command
+// may be detached, in which case its user would never find out that the files were not copied. Named and scheduled
+// syncs are exempt, because they are meant to be updated. See TestCommandDoesNotCancelAnother.
 func (m *machine) checkNotCanceling(spec *plan.Spec) *errcode.Error {
 	proceeds := !m.waits() && (m.Queued || (m.Active() != nil && m.Work.Ending == ""))
 	if !proceeds || !m.Spec.OneOff() || (sameWork(spec, &m.Spec) && identityOf(spec) == identityOf(&m.Spec)) {

@@ -6,7 +6,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// LongLists returns the lists that the record references by name. Lists that are not loaded yet are empty.
+// LongLists returns the path lists that are stored outside the sync's record, keyed by name. Lists that are not loaded
+// yet are empty.
 func (s *State) LongLists() map[string]plan.List {
 	lists := map[string]plan.List{}
 	specs, scopes := s.listHolders()
@@ -19,7 +20,8 @@ func (s *State) LongLists() map[string]plan.List {
 	return lists
 }
 
-// SetLongLists fills in the lists of a state decoded from a record. The keys are the same as in [State.LongLists].
+// SetLongLists fills in the separately stored path lists after the state has been decoded from a record. The keys are
+// the same as in [State.LongLists].
 func (s *State) SetLongLists(lists map[string]plan.List) {
 	specs, scopes := s.listHolders()
 	for _, spec := range specs {
@@ -32,7 +34,8 @@ func (s *State) SetLongLists(lists map[string]plan.List) {
 	}
 }
 
-// listHolders returns the specs and scopes that reference a long list and still need it.
+// listHolders returns the specs and scopes whose list of paths is too long for the sync's record and is stored
+// separately. It omits those that no longer need their list.
 func (s *State) listHolders() ([]*plan.Spec, []*Scope) {
 	specs := []*plan.Spec{&s.Spec}
 	scopes := []*Scope{&s.QueuedScope}

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Next decides what follows a run's current step, once that step is finished. It returns either the next step, or ""
-// with the run's final status and reason.
+// Next decides what a run does after finishing its current step. It returns either the next step, or "" along with the
+// run's final status and reason.
 func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason string) {
 	counts := run.Counts
 	if run.DryRun {
@@ -56,8 +56,8 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	case !deleted && run.needsRelisting(spec) && (deletes || !troubled): // a second run could hide a lost file
 		return "", statusOf(run), reasonRelist
 	case spec.IgnoreErrors && !deleted && counts.Blocked > 0 && counts.Deletable.Files == 0:
-		// There are no deletions to free space. In this step, a full destination stops the run, which may then wait for
-		// space.
+		// There is nothing to delete to free up space. Go to StepUnblock anyway, where a full destination stops the run
+		// so that it can wait for space.
 		return plan.StepUnblock, "", ""
 	case deleted, counts.Deletable.Files == 0:
 		return "", statusOf(run), unstableReason(spec, run)
@@ -73,7 +73,7 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	return "", StatusIncomplete, "nothing was deleted: " + reason
 }
 
-// nextFinalStep returns the next final step that has anything to do, or "".
+// nextFinalStep returns the next post-copy step that has work to do, or "" if there is none.
 func nextFinalStep(spec *plan.Spec, run *Run) plan.Step {
 	steps := spec.FinalSteps()
 	for _, step := range steps[slices.Index(steps, run.Step)+1:] {
@@ -84,8 +84,9 @@ func nextFinalStep(spec *plan.Spec, run *Run) plan.Step {
 	return ""
 }
 
-// avoidsFolderErrors reports whether the plan is known to have no deletions in a folder with an error. It is false if a
-// whole listing failed, or if a disk is missing, because its mount point is listed as empty.
+// avoidsFolderErrors reports whether the plan is known to have no deletions inside folders that could not be listed. It
+// returns false if an entire listing failed, or if a disk is unmounted, since its mount point then looks like an empty
+// folder.
 func (r *Run) avoidsFolderErrors() bool {
 	return r.FolderErrorCount == int64(len(r.FolderErrors)) && !slices.ContainsFunc(r.FolderErrors, func(g plan.FolderError) bool {
 		isMountPoint := func(point string) bool { return strings.HasSuffix(point+"/", "/"+g.Folder) }

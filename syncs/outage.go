@@ -10,19 +10,20 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file lets a long-retry sync survive an unreachable source or destination. A run first makes its usual quick
-// retries. If it has planned nothing by then, it stops and restarts later. Otherwise it finishes as it would without
-// --retry-for, and a new run replaces it. Continuing with the old plan would be wrong: an unmounted disk may have been
-// listed as empty, and files may have been written to its mount point.
+// This file lets a sync with --retry-for survive an unreachable source or destination. A run first makes its usual
+// quick retries. If it has planned nothing by then, it stops and restarts later. Otherwise it finishes as it would
+// without --retry-for, and a new run replaces it. Continuing with the old plan would be wrong: an unmounted disk may
+// have been listed as empty, and files may have been written to its mount point.
 
-// Outage is the period without progress since a long-retry sync first exhausted its quick retries.
+// Outage describes a period during which a sync with --retry-for makes no progress. It begins when the sync first
+// exhausts its quick retries.
 type Outage struct {
 	// Since is zero if there is no outage.
 	Since time.Time `record:"outage_since"`
-	// Err is the cause. It is nil during an attempt that a user requested and is waiting for.
+	// Err is the error that caused the outage. It is nil while a user is waiting for an attempt that they requested.
 	Err *errcode.Error `record:"outage_error"`
-	// InFlight is the value of [Run.InFlight] when progress was last made. A large file reports these bytes again in
-	// each attempt.
+	// InFlight is the value of [Run.InFlight] when progress was last made. It is needed because every attempt at a
+	// large file reports the same bytes again.
 	InFlight int64 `record:"outage_in_flight"`
 }
 
@@ -37,12 +38,14 @@ func (m *machine) retryPolicy() errcode.RetryPolicy {
 	return rule
 }
 
-// outlasts reports whether the active run would keep retrying after err, given enough time. err may be nil.
+// outlasts reports whether err is the kind of outage that the active run keeps retrying under --retry-for. err may be
+// nil.
 func (m *machine) outlasts(err *errcode.Error) bool {
 	return err != nil && m.retryPolicy().Outlasts(err)
 }
 
-// awaitReturn schedules a retry after err, which may be nil, and reports whether it did.
+// awaitReturn schedules a retry for when the source or destination may be reachable again, and reports whether it did.
+// err may be nil.
 func (m *machine) awaitReturn(err *errcode.Error) bool {
 	if err == nil {
 		return false
@@ -60,13 +63,15 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 	return true
 }
 
-// isUntouched reports whether a run has no results yet that an unreachable location could have distorted.
+// isUntouched reports whether a run has produced no results yet, so that none can have been affected by an unreachable
+// source or destination.
 func (r *Run) isUntouched() bool { return !r.Planned && len(r.Table) == 0 && r.FolderErrorCount == 0 }
 
 // onFailuresFound records whether an incomplete run's files or folders failed because a location is unreachable.
 func (m *machine) onFailuresFound(failures []plan.Failure) {
 	for _, f := range failures {
-		// A web page in place of one subfolder's index is usually an index.html rather than a captive portal.
+		// If a single subfolder returns a web page instead of a directory index, the cause is usually an index.html
+		// file rather than a captive portal.
 		isIndexPage := f.Err.Code == errcode.ListFailed && f.Path != ""
 		if !isIndexPage && m.outlasts(f.Err) && !m.isBrokenFile(f.Err) {
 			m.activity.cause = cmp.Or(m.activity.cause, f.Err)
@@ -75,16 +80,19 @@ func (m *machine) onFailuresFound(failures []plan.Failure) {
 	m.confirmAndEnd()
 }
 
-// isBrokenFile reports whether an error response recurred in a repeated run even though the server works for other
-// files. Progress ends the outage, so a captive portal that interrupts the repeated run starts a new wait.
+// isBrokenFile reports whether an error is specific to one file, because it recurred when the run was repeated even
+// though the server works for other files. Any progress ends the outage, so a captive portal that interrupts the
+// repeated run is treated as a new outage.
 func (m *machine) isBrokenFile(err *errcode.Error) bool {
 	recurs := m.Outage.Err != nil && m.Outage.Err.MayConcernOneFile() && err.MayConcernOneFile()
-	// Files that a move already delivered do not appear in its next run.
+	// Unchanged files show that the server works for other files. A repeated move no longer sees the files that it
+	// already moved, so check whether it moved any instead.
 	hasMoved := m.Spec.RemoveSource && !m.run().Partial && m.LastArrival.After(m.Submission.Time)
 	return recurs && (m.run().Counts.Done[plan.Unchanged].Files > 0 || hasMoved)
 }
 
-// repeatAfterOutage queues a replacement for the finishing run, or else clears the outage.
+// repeatAfterOutage queues a new run to replace one that is finishing because of an outage. If no retry is due, it
+// clears the outage.
 func (m *machine) repeatAfterOutage(run *Run, cause *errcode.Error) {
 	if run.Status == StatusCanceled || !m.awaitReturn(cause) {
 		m.Outage = Outage{}
@@ -95,14 +103,14 @@ func (m *machine) repeatAfterOutage(run *Run, cause *errcode.Error) {
 	run.RepeatedBy = m.QueuedRun
 }
 
-// noteProgress clears the outage if the run changed a file or got further in a file than before.
+// noteProgress clears the outage if the run has changed a file or copied more of a file than before.
 func (m *machine) noteProgress(run *Run) {
 	if run.changedFiles() || run.InFlight > m.Outage.InFlight {
 		m.Outage = Outage{InFlight: run.InFlight}
 	}
 }
 
-// keepRetryFor copies an unfinished run's retry period to a request that has none. Otherwise, repeating a command
+// keepRetryFor copies an unfinished run's retry period to a request that has none. Otherwise, rerunning a command
 // without --detach would make the background sync fail. The request also inherits the run's disks, which may currently
 // be unmounted.
 func (m *machine) keepRetryFor(ev *Create) (err *errcode.Error) {

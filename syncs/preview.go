@@ -8,18 +8,19 @@ import (
 	"godwit/syncs/plan"
 )
 
-// DraftLifetime is how long a dry run's report is kept if its sync does not exist. The report is stored in a draft
-// record, which is not listed and cannot run.
+// DraftLifetime is how long the report of a dry run is kept if the sync itself was never created. The report is stored
+// in a draft record, which is not listed and cannot be run.
 const DraftLifetime = time.Hour
 
-// Preview is a dry run made on request. It is stored alongside the sync's runs with its own settings, so it does not
-// change the sync. It only shares the run numbering and reads the index.
+// Preview is a dry run requested by the user. It has its own settings and is stored alongside the sync's runs, so it
+// does not modify the sync. It only shares the sync's run numbers and reads its index.
 type Preview struct {
 	Spec plan.Spec
 	Run  Run `record:"run"`
-	// SourceChange is set if Spec's source differs from the one the index was built for. The change stays pending.
+	// SourceChange is set if Spec has a different source than the index was built for. The change is never applied to
+	// the sync itself.
 	SourceChange *plan.SourceChange `record:"source_change"`
-	// Superseded is true if another run or a change to the sync came after the preview.
+	// Superseded is true if the sync has run or been changed since the dry run.
 	Superseded bool `record:"superseded"`
 }
 
@@ -73,7 +74,7 @@ func (s *State) History() []Run {
 	return all
 }
 
-// SpecOf returns the settings to show with a run, which may be nil.
+// SpecOf returns the settings to display for the given run. The run may be nil.
 func (s *State) SpecOf(run *Run) *plan.Spec {
 	if run != nil && s.Preview != nil && run.Number == s.Preview.Run.Number {
 		return &s.Preview.Spec
@@ -81,9 +82,9 @@ func (s *State) SpecOf(run *Run) *plan.Spec {
 	return &s.Spec
 }
 
-// Reported returns the run with the given number if it is the last run or the preview, and nil otherwise. For 0 it
-// returns the later of the two, except that a run whose deletions await approval takes precedence, because the user
-// reviews them in its report.
+// Reported returns the run with the given number if it is the last run or the current dry run, and nil otherwise. If
+// the number is 0, it returns the later of the two, unless the last run's deletions are awaiting approval: that run
+// takes precedence, because the user needs its report to review them.
 func (s *State) Reported(number int64) *Run {
 	last := s.Last()
 	switch {

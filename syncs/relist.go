@@ -6,12 +6,13 @@ import (
 	"godwit/syncs/plan"
 )
 
-// This file handles a source that changes during a run. Suppose a package repository publishes a release: the run has
-// copied an index that names the previous package, finds that package gone, and is about to delete the one before it,
-// which would leave no version at all. A run that detects a stale listing therefore stops before its deletions, and a
-// second run replaces it. There is no third run, because some sources, such as log folders, change during every run.
+// This file handles a source that changes during a run. Suppose a package repository publishes a new release mid-run.
+// The run has already copied an index that refers to the previous package, finds that package gone, and is about to
+// delete its copy of the one before, which would leave no version at all. A run that detects a stale listing therefore
+// stops before its deletions, and a second run replaces it. There is no third run, because some sources, such as log
+// folders, change during every run.
 
-// reasonRelist is the Reason of a run that is replaced by a second run.
+// reasonRelist is the Reason reported for a run that is repeated because its listing was stale.
 const reasonRelist = "the source changed during the run, so it is listed again"
 
 // needsRelisting reports whether a run detected a stale listing and may be repeated.
@@ -19,10 +20,10 @@ func (r *Run) needsRelisting(spec *plan.Spec) bool {
 	return r.Counts.Outdated > 0 && !r.isRelisting() && !r.Partial && spec.MayListAgain()
 }
 
-// isRelisting reports whether the run follows a run that detected a stale listing.
+// isRelisting reports whether the run is a repeat of one that detected a stale listing.
 func (r *Run) isRelisting() bool { return r.Earlier.Counts.Outdated > 0 }
 
-// relist queues the second run.
+// relist queues a repeat of a run that detected a stale listing.
 func (m *machine) relist(run *Run) {
 	m.follow(run, true)
 	run.RepeatedBy = m.QueuedRun

@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// followRemotes compares the current remotes with the settings and the index, at the start and end of each step. It
-// reports whether the activity continues. If not, the activity restarts with new settings, or the run fails because it
-// already listed files on a different server or as a different user.
+// followRemotes checks whether the configuration of the sync's remotes has changed. It is called at the start and end
+// of each step, and reports whether the activity can continue. If not, either the activity restarts with the new
+// settings, or the run fails because it has already listed files on a different server or as a different user.
 func (m *machine) followRemotes(r plan.Remotes) bool {
 	spec := &m.Spec
 	sealed := &m.Sealed.Sync
@@ -28,8 +28,8 @@ func (m *machine) followRemotes(r plan.Remotes) bool {
 	change := m.changeTo(next, users)
 	moved := change.SourceMoved || change.DestinationMoved
 	stale := m.run().Planned || len(m.run().Table) > 0
-	// The preview already rewrote the index for its settings. Do not count that change again, or the preview would fail
-	// as if a server had changed during its run.
+	// The dry run has already rewritten the index to match its own settings. Do not count that as a change again, or
+	// the dry run would fail as if a server had changed while it was running.
 	if previews && *pending != nil {
 		moved = !next.SameEnds(spec)
 		stale = true

@@ -26,8 +26,8 @@ func (r Run) mayHaveRenamedFolders() bool { return r.RenamedFolders > 0 || len(r
 func (m *machine) beginPlan() {
 	run := m.run()
 	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
-	// A run that is bound to a preview moves file by file, because a folder may have gained files that the preview did
-	// not show. So does a delayed run.
+	// Move files one by one if the run is restricted to a dry run's changes or was delayed, because a folder may have
+	// gained files in the meantime.
 	if spec := m.activity.spec; begins && spec.RenamesFolders() && run.Binding == nil && !spec.Submission.Delayed {
 		m.call(RenameFolders{m.pass()})
 		return
@@ -35,8 +35,8 @@ func (m *machine) beginPlan() {
 	m.planAndDispatch()
 }
 
-// onFoldersRenamed persists the next folders before they are renamed, so that the next owner does not treat them as
-// missing.
+// onFoldersRenamed handles the result of RenameFolders and starts renaming the next folders, if any. It saves their
+// names first, so that a node that takes over after a crash does not treat them as missing.
 func (m *machine) onFoldersRenamed(r FoldersRenamed) {
 	run := m.run()
 	run.RenamedFolders += r.Count
@@ -49,7 +49,7 @@ func (m *machine) onFoldersRenamed(r FoldersRenamed) {
 	m.call(RenameFolders{m.pass()})
 }
 
-// renameWarnings returns warnings about what a move within one disk or server did not preserve.
+// renameWarnings returns warnings about anything that was not preserved by a move within a single disk or server.
 func renameWarnings(spec *plan.Spec, run *Run) (warnings []warning) {
 	if !spec.MayRename() {
 		return nil

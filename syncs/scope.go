@@ -8,8 +8,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A partial run covers only the given paths. It looks them up at the source and destination instead of listing, and
-// keeps the other index pages by reference. It deletes nothing and does not count as the last success.
+// A partial run covers only the given paths. It looks them up at the source and destination instead of listing the
+// folders, and reuses the rest of the index without reading it. It deletes nothing and does not update the time of the
+// last success.
 
 // maxScope limits the total size in bytes of the [Scope] paths stored in a record.
 const maxScope = 512 << 10
@@ -27,7 +28,7 @@ type Scope struct {
 	Retry bool `record:"retry"`
 }
 
-// requestedScope returns the scope for a request for the given paths. An empty list selects all paths.
+// requestedScope returns the scope of a run requested for the given paths. An empty list selects all paths.
 func requestedScope(paths []string) (Scope, *errcode.Error) {
 	const field = "files"
 	for _, path := range paths {
@@ -61,9 +62,9 @@ func (s *Scope) dropFiles() {
 	s.LongList = ""
 }
 
-// canJoin reports whether a request may share a queued run. Short lists may not add up to a long list. Otherwise, a
-// program that requests one path after another during a pause would cause the long list to be stored again for each
-// request.
+// canJoin reports whether a request may be merged into a queued run. Merging short path lists must not produce one that
+// is long enough to be stored separately. Otherwise, if a program requested one path after another during a pause, the
+// whole list would be stored again for each request.
 func (s Scope) canJoin(queued Scope) bool {
 	both := s.with(queued)
 	if s.LongList == "" {
@@ -72,7 +73,7 @@ func (s Scope) canJoin(queued Scope) bool {
 	return plan.List{Files: both.Files}.CheckSize("") == nil
 }
 
-// with returns the merged scope for one run that serves both requests.
+// with returns the union of two scopes, for a single run that serves both requests.
 func (s Scope) with(o Scope) Scope {
 	both := Scope{Requested: s.Requested || o.Requested, Partial: s.Partial && o.Partial, Retry: s.Retry && o.Retry}
 	if both.Partial {
@@ -95,8 +96,8 @@ func (s *State) HasPartialRun() bool {
 	return (s.Queued && s.QueuedScope.Partial) || (active != nil && active.Partial) || (s.Previewing() && s.Preview.Run.Partial)
 }
 
-// onRunRequest handles a [RequestRun], which does not unpause the sync. A request for specific paths comes from a
-// program, so its run waits while the sync is paused.
+// onRunRequest handles a [RequestRun], which does not unpause the sync. A request for specific paths is assumed to come
+// from a program rather than a user, so its run waits while the sync is paused.
 func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	scope, err := requestedScope(ev.Files)
 	scope.Retry = ev.Retry

@@ -9,8 +9,9 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// FailedPaths returns the paths for a run that retries the last run's failures. failed yields a run's failed entries.
-// FailedPaths returns an error if such a run could succeed without retrying every failure.
+// FailedPaths returns the paths that failed in the last run, so that only they are retried. The failed function yields
+// a run's failed entries. FailedPaths returns an error if a full run is needed instead, for example because a deletion
+// failed.
 func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]plan.Entry, error]) ([]string, error) {
 	if err := s.checkRetry(); err != nil {
 		return nil, err

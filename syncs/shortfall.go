@@ -7,9 +7,9 @@ import (
 	"godwit/syncs/plan"
 )
 
-// This file decides whether a run fell short of the request even though none of its files failed.
+// This file decides whether a run should be reported as incomplete even though none of its files failed.
 
-// NoListedPath is the Reason of a run that is incomplete because none of its listed paths exist.
+// NoListedPath is the Reason reported for a run that is incomplete because none of the paths in its file list exist.
 const NoListedPath = "the source has none of the listed paths"
 
 // SomeListedMissing returns the message for n listed paths that are missing from the source.
@@ -24,11 +24,12 @@ func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	vanished := counts.Done[plan.Vanished].Files
 	missing := s.missingPaths(spec, run)
 	uncopyable := counts.SkippedLinks + counts.SkippedSpecial
-	// The cursor also counts files outside the size and age limits.
+	// Files outside the size and age limits also show that the source is not empty. Only the listing's count includes
+	// them, so check it too.
 	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[plan.Ignored].Files+vanished+uncopyable
 	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < spec.ListedPaths()
-	// The source of a move or feed is empty between deliveries, and patterns may currently match nothing. Such a source
-	// may well contain a symlink, which causes only a warning.
+	// It is normal to find no files if the source of a move or feed is empty between deliveries, or if the patterns
+	// currently match nothing. In those cases a skipped symlink causes only a warning.
 	mayBeIdle := spec.DeliversOnce() || len(spec.Filter.Include)+len(spec.Filter.Exclude) > 0
 	switch {
 	case missing > 0 && spec.RequireListed:
@@ -69,8 +70,9 @@ func (s *State) missingPaths(spec *plan.Spec, run *Run) int64 {
 	return max(vanished, 0)
 }
 
-// noteList records when the file list gains new paths, so that files moved under an earlier list do not offset paths
-// missing from the new list.
+// noteList updates ListedFrom if the new settings add paths to the file list. A move tolerates listed paths that are
+// missing because it already moved them, but files moved under an earlier list must not excuse paths missing from the
+// new one.
 func (s *State) noteList(next *plan.Spec) {
 	isNew := func(path string) bool { return !s.Spec.Filter.Lists(path) }
 	if slices.ContainsFunc(next.Filter.Files, isNew) {

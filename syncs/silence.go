@@ -12,23 +12,23 @@ import (
 	"godwit/transfer/task"
 )
 
-// This file implements --expect-every. A sync is silent (overdue) if no file has arrived for that long. Each such
-// period, called a silence, is reported once.
+// This file implements --expect-every. A sync is considered silent, or overdue, if it has not delivered a file for that
+// long. Each period of silence is reported once.
 
 // statusSilent is the status in reports of a missed --expect-every deadline. Runs never have this status.
 const statusSilent = "SILENT"
 
 // Expectation tracks the wait for the next file. It is zero unless [plan.Spec.ExpectEvery] is set.
 type Expectation struct {
-	// Since is the time of the last arrival, or else the time when the sync started expecting files or was resumed.
+	// Since is when a file was last delivered or, failing that, when the sync started expecting files or was resumed.
 	Since time.Time `record:"awaited_since"`
-	// Reported is true once the tasks that report the missed deadline are created.
+	// Reported is true once the notifications for the missed deadline have been created.
 	Reported bool `record:"silence_reported"`
 }
 
-// tally is the high-water mark of a run's arrival count. After a takeover, the counts drop until the new owner has
-// polled the batches. Without the high-water mark, their recovery would look like new arrivals and reset the
-// --expect-every deadline.
+// tally is the highest number of delivered files seen so far in a run. When another node takes over, the counts drop
+// until it has polled the batches. Without this high-water mark, the counts catching up would look like new files and
+// reset the --expect-every deadline.
 type tally struct{ run, arrivals int64 }
 
 // SilentFrom returns the deadline for the next file to arrive. It returns zero if no file is expected, for example
@@ -51,8 +51,8 @@ func (s *State) SilenceReason() string {
 	return "no file has arrived since " + s.Expectation.Since.UTC().Format(time.RFC3339)
 }
 
-// tally counts the last run's arrivals. Repaired files are excluded: if a mirror's copies keep being removed, every run
-// repairs them, which would hide that the source has nothing new.
+// tally counts the files delivered by the last run. Repaired files are excluded, because if a mirror's copies keep
+// being deleted, every run repairs them, which would hide the fact that the source has nothing new.
 func (s *State) tally() tally {
 	run := s.Last()
 	if run == nil || run.DryRun {
@@ -62,7 +62,7 @@ func (s *State) tally() tally {
 	return tally{run.Number, max(copied, run.Counts.Arrived) + run.RenamedFolders}
 }
 
-// noteArrivals updates LastArrival if the last run's arrival count increased.
+// noteArrivals updates LastArrival if the last run has delivered more files.
 func (m *machine) noteArrivals() {
 	counted := m.tally()
 	if counted.arrivals == 0 || (counted.run == m.counted.run && counted.arrivals <= m.counted.arrivals) {
@@ -78,13 +78,14 @@ func (m *machine) noteArrivals() {
 	if wasSilent {
 		m.persist()
 	} else if m.activity != nil {
-		// The next checkpoint must record the arrival. Otherwise, during a long batch, a new owner would see only the
-		// old time and report a missed deadline.
+		// Make sure that the next checkpoint saves the new time. Otherwise, a node that takes over during a long batch
+		// would see only the old time and report a missed deadline.
 		m.activity.dirty = true
 	}
 }
 
-// expect updates the expectation for new settings. If the sync is still past its deadline, that is not reported again.
+// expect updates the --expect-every deadline after the settings change. If the sync is still overdue, it is not
+// reported a second time.
 func (m *machine) expect() {
 	switch e := &m.Expectation; {
 	case m.Spec.ExpectEvery == 0:
@@ -106,8 +107,8 @@ func (m *machine) unpause() {
 	m.AllowedRun = 0
 }
 
-// silenceDue returns the time at which this node must report a missed deadline, or zero for never. An on-demand node
-// reports it only during a run, so that a read-only command does not call a webhook.
+// silenceDue returns the time at which this node must report a missed deadline, or zero for never. Without a server, it
+// is reported only during a run, so that a read-only command does not call a webhook.
 func (s *Sync) silenceDue() time.Time {
 	bystander := s.OnDemand && s.wanted() != runActivity
 	deferred := s.deferredSilence.Equal(s.SilentFrom()) && s.defersSilenceEvent()
@@ -117,18 +118,19 @@ func (s *Sync) silenceDue() time.Time {
 	return s.SilentFrom()
 }
 
-// defersSilenceEvent reports whether an inbox may have copies that are not counted yet, which an event's recipient
-// could clear.
+// defersSilenceEvent reports whether the missed-deadline notification must wait. It must if running batches may have
+// copied files that are not counted yet, since the recipient could delete them on being notified.
 func (s *Sync) defersSilenceEvent() bool { return s.Spec.AwaitsEvents() && len(s.Work.Open) > 0 }
 
-// checkSilence reports a missed deadline when it is due. It does not use an activity, because a run may be stuck.
+// checkSilence reports a missed deadline when it is due. It works independently of the current activity, because a run
+// may be stuck.
 func (m *machine) checkSilence() {
 	if !m.reached(m.silenceDue()) {
 		return
 	}
 	m.reportingSilence = true
-	// Task ids are derived from the record. Write it first, so that the next owner derives the same ids and creates no
-	// duplicates.
+	// Save the sync's record before creating the notifications, because their IDs are derived from it. A node that
+	// takes over then derives the same IDs and does not create duplicates.
 	m.persist()
 	report := ReportSilence{From: m.SilentFrom()}
 	if !m.deferredSilence.Equal(report.From) {
@@ -136,8 +138,8 @@ func (m *machine) checkSilence() {
 		report.Notifications = m.notifications(notice, m.Now.UTC(), m.silenceID)
 	}
 	m.deferredSilence = time.Time{}
-	// An inbox's recipient may clear the destination after any event, even one about a missed deadline. Omit or delay
-	// that event while the destination may contain files that no event has listed.
+	// The recipient of a move may clear the destination after any notification, even one about a missed deadline. So
+	// omit or delay that notification while the destination may contain files that have not been reported yet.
 	awaited := m.Spec.AwaitsEvents()
 	unannounced := awaited && m.mayHaveUnannouncedFiles() && m.Last().Counts.Arrived > 0
 	switch {

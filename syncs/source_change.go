@@ -6,7 +6,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// changeTo returns the source change that adapts the index to spec's source and destination and the given users.
+// changeTo returns the SourceChange needed to adapt the index to the source and destination in spec and to the given
+// users.
 func (s *State) changeTo(spec *plan.Spec, users plan.Users) *plan.SourceChange {
 	var next plan.SourceChange
 	if s.SourceChange != nil {
@@ -33,15 +34,15 @@ func (s *State) changeTo(spec *plan.Spec, users plan.Users) *plan.SourceChange {
 	return &next
 }
 
-// Handover returns the source change for a sync with the given spec to take over from s. spec must contain the current
-// disks.
+// Handover returns the SourceChange that lets a sync with the given spec replace s and inherit its index. spec must
+// identify the currently mounted disks.
 func (s *State) Handover(spec *plan.Spec) *plan.SourceChange {
 	next := s.changeTo(spec, plan.Users{})
 	next.Predecessor = s.Spec.Name
 	next.Created = s.Created
 	next.Index = s.Index
-	// Only one index is handed over. If it belongs to a different backup disk, old files would be kept without a
-	// warning.
+	// Only the current index is inherited. If it describes a different backup disk, mark the destination as changed, or
+	// old files would be kept without a warning.
 	found := spec.Template.Disks().Destination
 	if spec.Delete == plan.DeleteOwn && found.Differs(request.Disk{MountPoint: found.MountPoint, UUID: s.IndexDisk}) {
 		next.DestinationMoved = true

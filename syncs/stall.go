@@ -9,17 +9,17 @@ import (
 // A sync is stalled if it is unfinished and has made no progress since a failure or an interruption; see
 // [DecideTakeover].
 
-// steadyTime is how long a run must make progress to stop being stalled, and how long it must make none after a failure
-// to become stalled. A single advance is not enough: an attempt reads small files before it finds the destination
-// unreachable, and a resumed run is notified of what its batches copied before the crash.
+// steadyTime is how long a stalled run must keep making progress to count as recovered, and how long a failing run must
+// go without progress to count as stalled. Brief progress is not enough, because an attempt may read small files before
+// finding the destination unreachable, and a resumed run receives the counts that its batches reached before the crash.
 const steadyTime = 2 * time.Second
 
 // headway tracks an activity's progress for stall detection.
 type headway struct {
-	// furthest is the highest sum of finished files and copied bytes so far.
+	// furthest is the highest progress value so far, computed as finished files plus copied bytes.
 	furthest int64
-	// first and last are the first and last times that furthest increased. They are zero if it has not increased since
-	// the last stall.
+	// first and last are the times at which the run first and most recently made progress since it last stalled. They
+	// are zero if it has made none.
 	first, last time.Time
 }
 
@@ -56,11 +56,11 @@ func (a *activity) isFailing() bool {
 	return failing
 }
 
-// checkStall updates [State.Stalled] after any event. Resuming a sync clears both causes checked here, but does not
-// count as progress.
+// checkStall updates [State.Stalled] after any event. Resuming a sync clears its interruption and outage, but it
+// remains stalled until it makes progress.
 func (m *machine) checkStall() {
-	// A run is shown as running until its result is announced. Stay stalled until then, or the caller who canceled it
-	// would be rejected.
+	// A run is shown as running until its notifications are created. Keep the sync marked as stalled until then, or a
+	// caller that canceled it in order to replace it would be rejected.
 	unfinished := m.Active() != nil || m.Queued || m.Work.Announce
 	m.Stalled = unfinished && (m.Stalled || m.Interrupted || m.Outage.Err != nil)
 }

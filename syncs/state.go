@@ -22,8 +22,8 @@ const (
 	StatusSucceeded Status = "COMPLETED"
 	// StatusHeld indicates that all files were copied and the deletions are awaiting approval.
 	StatusHeld Status = "NEEDS_APPROVAL"
-	// StatusIncomplete indicates that some files failed, some folders could not be listed, or the run fell short of the
-	// request as described by Run.Reason.
+	// StatusIncomplete indicates that some files failed, some folders could not be listed, or the run did not fully
+	// satisfy the request for the reason given in Run.Reason.
 	StatusIncomplete Status = "INCOMPLETE"
 	// StatusFailed indicates that the whole run stopped with the error in Run.Err.
 	StatusFailed   Status = "FAILED"
@@ -50,9 +50,9 @@ type Run struct {
 	Status Status    `record:"status"`
 	Step   plan.Step `record:"step"`
 	Scope  `record:"scope"`
-	// Binding is nil unless the run is unfinished and bound to a preview.
+	// Binding is non-nil only while the run is unfinished and restricted to the changes shown by a dry run.
 	Binding *plan.Binding `record:"binding"`
-	// StableAt is the start time of StepStable, or zero until the run waits for that step.
+	// StableAt is when StepStable is due to start, or zero if the run has not begun waiting for it.
 	StableAt time.Time `record:"stable_at"`
 	// Finished is zero until the run finishes.
 	Started  time.Time `record:"started"`
@@ -66,46 +66,46 @@ type Run struct {
 	InFlight int64       `record:"in_flight"`
 	// Current is the path of a file that is being copied, or "".
 	Current string `record:"current,text"`
-	// FolderErrors are the first folders that could not be listed; FolderErrorCount counts all of them.
+	// FolderErrors holds the first few folders that could not be listed, and FolderErrorCount is their total number.
 	FolderErrors     []plan.FolderError `record:"gaps"`
 	FolderErrorCount int64              `record:"gap_count"`
 	// IndexLost is true if planning skipped missing or corrupt index pages.
 	IndexLost bool `record:"index_lost"`
 	// DestinationMoved is true if the index was built for a different destination server, user or disk.
 	DestinationMoved bool `record:"destination_moved"`
-	// RenamedFolders counts the folders that the run renamed as a whole. Their files have no entries. Renaming lists
-	// the folders about to be renamed, with "" for the source itself.
+	// RenamedFolders counts the folders that the run moved with a single rename. The files in them have no entries of
+	// their own. Renaming lists the folders about to be renamed, with "" for the source itself.
 	RenamedFolders int64    `record:"renamed_folders"`
 	Renaming       []string `record:"renaming"`
 	// Commit is the revision that the run reads, if the source is a repository.
 	Commit string `record:"commit"`
-	// Mounts are the mount points that contained the sync's local folders, or were inside them, when this run or an
-	// earlier run last checked.
+	// Mounts lists the mount points above or inside the sync's local folders, as of the last check by this run or an
+	// earlier one.
 	Mounts []string `record:"mounts"`
-	// Disks are the disks that the run is bound to. Only disks with a UUID are recorded.
+	// Disks identifies the disks that the run must use. Only disks with a UUID are recorded.
 	Disks request.Disks `record:"disks,omitempty"`
 
 	// Reason explains why the run is waiting or paused, why its deletions were held or rejected, or why it is
 	// incomplete.
 	Reason string `record:"reason,text"`
-	// Err is the cause of StatusFailed, or of a pause that no user requested.
+	// Err is the error that made the run fail, or that paused it automatically.
 	Err *errcode.Error `record:"error"`
-	// Table refers to the run's pages. While the run is in progress, they hold the entries as of the start of the
-	// current step. After it finishes, they hold its report until the next run starts.
+	// Table refers to the run's stored entries. While the run is in progress, they reflect the start of the current
+	// step. After it finishes, they serve as its report until the next run starts.
 	Table plan.Table `record:"table"`
 	// TaskID is the id of the task that reports the run's result, or "".
 	TaskID string `record:"task"`
-	// Early is zero unless a move's run needs several events.
+	// Early tracks the notifications sent before the run finishes. It is zero unless a move needs more than one.
 	Early EarlyEvents `record:",inline"`
-	// Earlier is the zero value unless the run was requested while another was unfinished.
+	// Earlier describes the run that was still unfinished when this one was requested, if any.
 	Earlier EarlierRun `record:"earlier,omitempty"`
 	// RepeatedBy is the number of the run that replaced this run after an [Outage] or a stale listing, or 0.
 	RepeatedBy int64 `record:"repeated_by"`
 
-	// ConfiguredBy is [State.ConfiguredBy] at the start of the run.
+	// ConfiguredBy is the value of [State.ConfiguredBy] when the run started.
 	ConfiguredBy     string `record:"configured_by"`
 	ConfiguredByUser string `record:"configured_by_user"`
-	// Approved is the time at which ApprovedBy approved the deletions, or zero.
+	// Approved is when the run's deletions were approved, or zero. ApprovedBy is who approved them.
 	Approved       time.Time `record:"approved"`
 	ApprovedBy     string    `record:"approved_by"`
 	ApprovedByUser string    `record:"approved_by_user"`
@@ -128,7 +128,7 @@ type State struct {
 	AllowedRun int64 `record:"allowed_run"`
 	// Runs holds the most recent runs, newest first. Only the first can be unfinished.
 	Runs []Run `record:"runs"`
-	// Past is the history before the last run, newest first. The slice is replaced, never modified.
+	// Past holds the runs that precede the last run, newest first. The slice is never modified in place.
 	Past []PastRun `record:"past"`
 	// Index records the files that previous runs left in sync.
 	Index plan.Table `record:"index"`
@@ -143,10 +143,11 @@ type State struct {
 	Expectation Expectation     `record:",inline"`
 	Outage      Outage          `record:",inline"`
 	Submission  plan.Submission `record:"order,omitempty"`
-	// Inherited holds the concerns of the runs before the last. They apply until a full run supersedes them.
+	// Inherited holds unresolved problems from the runs that precede the last run. They apply until a full run
+	// supersedes them.
 	Inherited    Concerns     `record:",inline"`
 	Acknowledged Acknowledged `record:",inline"`
-	// ListedFrom is the number of the first run whose path list included all paths in the current list, or 0 if
+	// ListedFrom is the number of the earliest run whose file list included every path in the current list, or 0 if
 	// unknown.
 	ListedFrom int64 `record:"listed_from"`
 	// NextRun is the time of the next scheduled run, or zero if there is no schedule.
@@ -157,15 +158,15 @@ type State struct {
 	Dropped int64 `record:"dropped"`
 	// QueuedRun is the number of the queued run.
 	QueuedRun int64 `record:"queued_run"`
-	// QueuedScope covers all requests that share the queued run.
+	// QueuedScope is the combined scope of all requests that share the queued run.
 	QueuedScope Scope `record:"queued_scope"`
-	// QueuedDisks is the queued run's Disks.
+	// QueuedDisks identifies the disks that the queued run must use.
 	QueuedDisks request.Disks `record:"queued_disks,omitempty"`
-	// QueuedBinding is the queued run's Binding.
+	// QueuedBinding restricts the queued run to the changes shown by a dry run. It may be nil.
 	QueuedBinding *plan.Binding `record:"queued_binding"`
 	// Apart is true once a run has verified that a move's source and destination are not aliases of the same folder.
 	Apart bool `record:"apart"`
-	// OpenEvents lists the events of a move or feed whose delivery is not known to be finished, oldest first.
+	// OpenEvents lists the notifications of a move or feed that may still be undelivered, oldest first.
 	OpenEvents []EventSeries
 	// Interrupted is true if the command's process exited. Runs then wait until a user resumes them.
 	Interrupted bool `record:"interrupted"`
@@ -173,14 +174,15 @@ type State struct {
 	Stalled bool `record:"stalled"`
 	// SourceChange is nil unless the index was built for a different source.
 	SourceChange *plan.SourceChange `record:"source_change"`
-	// Users identifies the users that the index was built with.
+	// Users identifies the source and destination accounts that were used to build the index.
 	Users plan.Users `record:",inline"`
-	// EventSalt is mixed into task ids. It changes before each run's first event and on each import, because run
-	// numbers repeat after a restore or failover, and a run may finish a second time with different files.
+	// EventSalt is mixed into task IDs to keep them unique. It changes before each run's first notification and on each
+	// import, because run numbers repeat after a restore or failover, and a run may finish a second time with different
+	// files.
 	EventSalt string `record:"restore_id"`
 	// Preview is the most recently requested dry run, or nil.
 	Preview *Preview
-	// Draft is true if the sync was never created and the state only holds a preview temporarily.
+	// Draft is true if the sync was never created, and the state exists only to hold a dry run temporarily.
 	Draft bool
 	// Node is the node that owns the sync.
 	Node string
@@ -210,7 +212,7 @@ func (s *State) newest() int64 {
 	return 0
 }
 
-// Queue requests a run. All requests share one run until it starts.
+// Queue requests a run. Until that run starts, further requests are merged into it.
 func (s *State) Queue() {
 	if !s.Queued {
 		s.Queued = true
@@ -249,9 +251,9 @@ func (s *State) Requested() *Run {
 	return s.Last()
 }
 
-// Numbered returns the run with the given number. A run that was dropped before it started is reported as canceled.
-// Numbered returns [State.Requested] for 0, and [State.Current] for a run that is too old to be retained. For a run
-// that was repeated, it returns the successor, so that watchers see only the final result.
+// Numbered returns the run with the given number. A run that was dropped before it started is reported as canceled. If
+// the number is 0, Numbered returns [State.Requested], and if the run is too old to be retained, it returns
+// [State.Current]. If the run was repeated, it returns the repeat, so that watchers see only the final result.
 func (s *State) Numbered(number int64) *Run {
 	for _, run := range s.History() {
 		if run.Number == number && run.RepeatedBy != 0 {

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Sync is the owner's in-memory state of a sync, updated by [Apply]. State, Work and Sealed are persisted, and may be
-// written after any event. A sync that does not exist has a zero State.
+// Sync is the in-memory state of a sync on the node that owns it, and is updated by [Apply]. State, Work and Sealed are
+// persisted, and may be written after any event. A sync that does not exist has a zero State.
 type Sync struct {
 	State
 	Work   Work
@@ -29,41 +29,43 @@ type Sync struct {
 	activity *activity
 	// batchesPaused is true if the run is waiting for a user and its batches are paused.
 	batchesPaused bool
-	// nextAttempt is the time of the active run's next retry during an [Outage], or zero. A new owner retries
-	// immediately.
+	// nextAttempt is the time of the active run's next retry during an [Outage], or zero. It is not persisted, so a
+	// node that takes over retries immediately.
 	nextAttempt time.Time
 	// idleRun is the number of a run that found nothing to do; see [machine.foundNothing].
 	idleRun int64
-	// plans counts the StartPlan effects.
+	// plans is the number of planning attempts started so far; see [StartPlan].
 	plans int64
-	// alarm is the time of the last Wake effect, until its Tick arrives.
+	// alarm is the time requested by the last Wake effect. It is cleared when the corresponding Tick arrives.
 	alarm time.Time
-	// counted holds the arrivals already reflected in LastArrival.
+	// counted is the number of delivered files as of the last update of LastArrival. A higher count means that new
+	// files have arrived.
 	counted tally
 	// reportingSilence is true while a ReportSilence is in flight.
 	reportingSilence bool
-	// silenceHoldsRun is true if the pending ReportSilence may create an inbox event. The run stops until the report
-	// completes, and then waits for that event like any other.
+	// silenceHoldsRun is true if a missed --expect-every deadline is being reported with a notification that a move has
+	// to wait for. The run pauses until the ReportSilence completes, and then waits for that notification like any
+	// other.
 	silenceHoldsRun bool
-	// deferredSilence is a missed deadline whose notifications were created but whose event is waiting for the batches
-	// to finish.
+	// deferredSilence is a missed --expect-every deadline that is only partly reported, or zero. The event for the
+	// sync's webhook or command is held back until the running batches finish.
 	deferredSilence time.Time
 }
 
-// Work is the internal state that a sync's next owner needs to continue. It is not visible to users.
+// Work is the internal state that another node needs in order to take over a sync. It is not visible to users.
 type Work struct {
 	// Open lists the batches whose results are not in Done yet, in page order. A batch is recorded here before it is
 	// created.
 	Open []OpenBatch `record:"open"`
 	// EndedBatches lists the ids of finished batches that must be deleted.
 	EndedBatches []string `record:"spent"`
-	// Done holds the run's leading pages that the current step has finished.
+	// Done holds the results of the current step so far, for a contiguous prefix of the run's pages.
 	Done plan.Table `record:"done"`
-	// Source is the source at the run's pinned revision, or "" if it has no revisions.
+	// Source is the source pinned to the revision that the run reads, or "" if it has no revisions.
 	Source string `record:"source"`
-	// Ending is the status that the run gets once its batches stop, or "" if the run is not being aborted.
+	// Ending is the status that the run will have once its batches stop, or "" if the run is not being aborted.
 	Ending Status `record:"ending"`
-	// Announce is true if the tasks that report the last run may still have to be created.
+	// Announce is true if the notifications for the last run may not have been created yet.
 	Announce bool `record:"announce"`
 	// Approved is true if a user approved the active run's deletions.
 	Approved bool `record:"approved"`
@@ -72,14 +74,15 @@ type Work struct {
 	// Followed is true if the queued run was requested while the last run was unfinished. The queued run's report then
 	// includes the last run's results.
 	Followed bool `record:"followed"`
-	// Outdated is true if the last run waited for a user, so its listing may be stale. That run does not count as a
-	// success, and in a mirror the queued run creates the tasks for both.
+	// Outdated is true if the last run had to wait for a user, so its listing may be stale. Such a run does not count
+	// as a success. For a mirror, the queued run sends the notifications for both.
 	Outdated bool `record:"outdated"`
 	// Removing is true while the sync is being deleted.
 	Removing bool `record:"removing"`
 }
 
-// OpenBatch is a batch of the current step.
+// OpenBatch describes a batch of the current step whose results are not in Work.Done yet. The batch may already have
+// finished.
 type OpenBatch struct {
 	ID string `record:"id"`
 	// Page is the index of the batch's page in the run's table.
@@ -108,7 +111,7 @@ func (s Sealed) Version() []byte {
 	return sum[:]
 }
 
-// Exists reports whether the sync, or a draft of it, exists.
+// Exists reports whether the sync exists, even if only as a draft that holds a dry run.
 func (s *Sync) Exists() bool { return !s.Created.IsZero() }
 
 // NotFound returns the error for a sync that does not exist.
@@ -121,7 +124,8 @@ func NotFound(name string) *errcode.Error {
 	}
 }
 
-// Shown returns the state as displayed to users. A run is shown as finished only after its tasks are created.
+// Shown returns the state as displayed to users. A run is not shown as finished until the tasks that report its result
+// have been created.
 func (s *Sync) Shown() *State {
 	shown := s.State
 	shown.Runs = slices.Clone(s.Runs)
@@ -145,12 +149,12 @@ func (s *Sync) Shown() *State {
 
 const reasonRemoving = "the sync is being removed"
 
-// BeingRemoved reports whether a state returned by [Sync.Shown] belongs to a sync that has run at least once and is
-// marked for removal.
+// BeingRemoved reports whether the sync is marked for removal and has run at least once. s must be a state returned by
+// [Sync.Shown].
 func (s *State) BeingRemoved() bool { return s.Last() != nil && s.Last().Reason == reasonRemoving }
 
-// Idle reports whether the sync has nothing to do before the next request, or before until if that
-// is not zero.
+// Idle reports whether the sync has no work in progress. If until is nonzero, it is the time at which the sync next has
+// work to do without receiving a request.
 func (s *Sync) Idle() (idle bool, until time.Time) {
 	idle = s.activity == nil && !s.reportingSilence && s.nextAttempt.IsZero()
 	return idle, cmp.Or(s.Expires(), earliest(s.scheduled(), s.silenceDue()))
@@ -167,7 +171,7 @@ func (s *Sync) waits() bool {
 	return s.isPaused(next) || s.Interrupted
 }
 
-// scheduled returns the time of the next scheduled run, or zero for never.
+// scheduled returns the time of the next scheduled run, or the zero time if there is none.
 func (s *Sync) scheduled() time.Time {
 	if s.OnDemand || s.Paused || s.Work.Removing {
 		return time.Time{}

@@ -8,13 +8,13 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Takeover describes what must happen for a new sync to be the only one that deletes files at its destination. The zero
-// value means that the sync can be created as is.
+// Takeover describes what must happen before a new sync is created, given that only one sync may delete files at a
+// destination. The zero value means that the sync can be created right away.
 type Takeover struct {
 	// Change is set if the sync takes over another sync's index.
 	Change *plan.SourceChange
-	// Busy is the name of a sync that must become idle before the decision is retried, or "". Cancel is true if that
-	// sync's run must be canceled first.
+	// Busy is the name of a sync that must become idle before DecideTakeover is called again, or "" if there is none.
+	// Cancel is true if that sync's run must be canceled first.
 	Busy   string
 	Cancel bool
 }
@@ -37,8 +37,9 @@ func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) 
 	// On an on-demand node, the other sync is paused because its command was interrupted. The user has since run the
 	// command with a new source, so the interrupted run may be canceled.
 	abandoned := onDemand && (other.Interrupted || other.Paused)
-	// The new sync would replace everything that a stalled run has yet to copy. If it were rejected, an hourly job
-	// would deliver the first snapshot taken during an outage instead of the last.
+	// A stalled run may be canceled too, because the new sync supersedes everything that it has yet to copy. If the new
+	// sync were rejected instead, an hourly job would deliver the first snapshot taken during an outage rather than the
+	// latest.
 	abandoned = abandoned || (other.Stalled && !other.Paused)
 	switch {
 	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.BlocksRuns() }):
@@ -59,7 +60,7 @@ func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) 
 	return Takeover{Busy: other.Spec.Name, Cancel: true}, nil
 }
 
-// StillBusy returns the error for a caller that gives up waiting.
+// StillBusy returns the error to report if the caller gives up waiting for the sync named t.Busy to become idle.
 func (t Takeover) StillBusy() *errcode.Error {
 	return errRival(t.Busy, " and is still busy; try again")
 }
@@ -69,8 +70,8 @@ func errRival(name, rest string) *errcode.Error {
 	return errcode.Errorf(errcode.State, "sync %[1]s also deletes files at this destination"+rest, namespace.Plain(name))
 }
 
-// rivalsOf returns the existing sync with spec's name, or nil, and the other syncs that delete files at its
-// destination. The predecessor that own is taking over from is not a rival.
+// rivalsOf returns the existing sync with the same name as spec, if any, and the other syncs that delete files at the
+// same destination. If own is in the process of replacing another sync, that sync is omitted from rivals.
 func rivalsOf(spec *plan.Spec, all []*State) (own *State, rivals []*State) {
 	for _, other := range all {
 		switch o := &other.Spec; {

@@ -35,9 +35,9 @@ func (s *State) taskID(run *Run, purpose string) string {
 	return s.deriveID("sync", run.Number, run.Step, purpose)
 }
 
-// renewEventSalt gives a run's events new ids, unless its first event may already exist. After the state store is
-// restored, a run with the same number may finish again with different files, and with the old id its event would be
-// dropped as a duplicate. The salt must be persisted before the events are created. See
+// renewEventSalt picks a new salt for the run's event IDs, unless its first event may already exist. After the state
+// store is restored from a backup, a run with the same number may finish again with different files, and an event with
+// the old ID would be dropped as a duplicate. The salt must be persisted before the events are created. See
 // TestRunThatEndsAgainHasAnotherEvent.
 func (m *machine) renewEventSalt(run *Run) {
 	if run.Early.Parts == 0 && run.Early.Through == "" {
@@ -50,7 +50,7 @@ type Notices struct {
 	state  State
 	run    Run
 	notice request.Notice
-	// warning is nil unless the run has one that needs attention.
+	// warning is the run's warning if it needs the user's attention, or nil.
 	warning *errcode.Error
 }
 
@@ -68,7 +68,8 @@ func (n *Notices) Tasks(cause plan.Failure) []task.State {
 	return n.state.notifications(notice, n.run.Finished, idOf)
 }
 
-// tasks returns the tasks and notifications that report a run's result. For a move, arrivals replaces the event task.
+// tasks returns the tasks and notifications that report a run's result. For a move, the run's event is returned in
+// arrivals instead of in tasks.
 func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals *Announcement) {
 	total := run.Total()
 	counts := map[string]int64{"extra": run.Cursor.Findings.Extra, "verified": run.Counts.Verified}
@@ -122,9 +123,9 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 		if s.moves(run) {
 			data["destination"] = s.Spec.Template.Destination.Redacted()
 			arrivals = &Announcement{run: run.Number, early: run.Early, first: event, data: data}
-			// Suppose an earlier event lists files and is waiting for a retry, and this run finishes without files. A
-			// status-only event could be delivered first, and the recipient would then clear the destination, including
-			// files that it was never told about. Omit that event. See TestNoEventWithoutFilesFollowsAnOpenEvent.
+			// Omit an event that lists no files if an earlier event that lists files may still be waiting for a retry.
+			// The empty event could be delivered first, and the recipient would then clear the destination, including
+			// files that it was never told about. See TestNoEventWithoutFilesFollowsAnOpenEvent.
 			arrivals.onlyWithFiles = run.Early.Through != "" || s.followsOpenEvent(run)
 		} else {
 			tasks = append(tasks, withData(event, data))
@@ -158,7 +159,8 @@ func (r *Run) explanation(cause plan.Failure) string {
 	return strings.Join(causes, "; ")
 }
 
-// notifications returns the tasks that send a notice about something that happened at the given time.
+// notifications returns the tasks that deliver notice to the configured channels. Their expiry is measured from the
+// given time.
 func (s *State) notifications(notice request.Notice, at time.Time, idOf func(purpose string) string) (tasks []task.State) {
 	for i, n := range s.Spec.Notifications {
 		template := n.Failure

@@ -16,7 +16,7 @@ const (
 	// maxRefetch is the maximum number of bytes that may have to be downloaded again after a crash. Smaller files are cheap
 	// to download again, so their state is saved less often.
 	maxRefetch = 64 << 20
-	// minStoreRetries is the minimum number of retries after a store loses data.
+	// minStoreRetries is the minimum number of retries allowed when the destination store loses uploaded data.
 	minStoreRetries = 25
 	// maxStoreOutages is the number of retries while the destination is full or unavailable. At two attempts per minute (see
 	// maxStoreBackoff), this is about one day.
@@ -353,7 +353,8 @@ func (m *machine) dropGeneration() {
 	m.removeUpload()
 	m.Gen = Generation{Number: m.Gen.Number}
 	m.SHA256 = ""
-	// Save the state first. Otherwise, after a crash, it would refer to the removed upload and its replacement would be leaked.
+	// Save the state before removing the upload. Otherwise, after a crash, the saved state would still refer to the
+	// removed upload, and the upload that replaced it would be leaked.
 	if cleanup := slices.Clone(m.effects[at:]); len(cleanup) > 0 {
 		m.effects = m.effects[:at]
 		m.persist()
@@ -414,7 +415,8 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 		m.addGarbage()
 	}
 	m.persist()
-	// Requeuing the transfer may have canceled the removal of earlier uploads, so remove them all.
+	// Remove all obsolete uploads, not just the latest, because requeuing the transfer may have canceled earlier
+	// removals.
 	for _, up := range m.Garbage {
 		m.do(Remove{Upload: up})
 	}
@@ -430,8 +432,8 @@ func (m *machine) findLostUpload() {
 	}
 }
 
-// lostUploadSearch returns an effect that finds an upload whose ID was never saved, by repeating the call that started it. The size
-// is 0 to avoid reserving space.
+// lostUploadSearch returns an effect that finds an upload whose ID was never saved. It repeats the Begin call that
+// created the upload, with a size of 0 so that no space is reserved.
 func (m *machine) lostUploadSearch() Begin {
 	return Begin{Token: m.Gen.Token, Retry: true, Since: m.Created}
 }
@@ -447,10 +449,12 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 	case errcode.MaybeDuplicate, errcode.UploadRename, errcode.SourceChanged:
 		return false
 	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SizeExceeded, errcode.SizeShort:
-		// If the upload wrote directly to the destination, remember that. A retry would otherwise find the file and skip the upload.
+		// Keep the session if the upload wrote directly to the destination file. Otherwise a retry would see that the
+		// file exists and skip the upload.
 		return m.Session.Exposed
 	case errcode.UploadProtocol:
-		// On a retry, the server might wrongly report the session as complete, so discard it unless it cannot be recreated.
+		// On a retry, the server might wrongly report the session as complete. Discard the session, unless it is a
+		// presigned S3 upload, which cannot be recreated.
 		return m.Session.Protocol == outgoing.ProtocolS3
 	}
 	return m.canContinue()

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// announce sends notifications that the transfer finished or needs attention. Notifications for a finished transfer are
-// resent until the record marks them as sent.
+// announce sends notifications that the transfer has finished or needs attention. Notifications for a finished transfer
+// are repeated until the saved state shows that they were sent.
 func (m *machine) announce() {
 	if m.hasAnnouncements() {
 		m.Announcing = true
@@ -22,8 +22,8 @@ func (s *State) hasAnnouncements() bool {
 	return len(s.Spec.Notifications) > 0 || (s.Spec.Webhook != nil && s.Phase.Terminal())
 }
 
-// WebhookTaskID returns the ID of the task that reports a finished transfer to its webhook. Every owner derives the
-// same ID, and a retried transfer gets a new one.
+// WebhookTaskID returns the ID of the task that reports a finished transfer to its webhook. The ID is the same on every
+// node, but changes if the transfer is retried.
 func WebhookTaskID(id string, finished time.Time) string {
 	return namespace.Derive(id, func(id string) string {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%s %d", id, finished.UnixNano()))

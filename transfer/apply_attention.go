@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file handles two pauses that can end without a user: waiting for a network, and waiting for
-// attention (after an error that a user or the resolver can fix).
+// This file handles two kinds of pause that can end without user action: waiting for a network, and waiting after an
+// error that the URL resolver may be able to fix.
 
 // Backoff limits for paused transfers.
 const (
@@ -21,8 +21,8 @@ const (
 	maxResolveWait = time.Hour
 )
 
-// backoffBetween returns a delay that starts at first and doubles with each attempt up to most,
-// minus a jitter of up to a quarter.
+// backoffBetween returns an exponential backoff delay in the range [first, most]. Jitter shortens the delay by up to
+// 25%.
 func backoffBetween(first, most time.Duration, tries int, random float64) time.Duration {
 	wait := backoff.Delay(first, most, tries)
 	return max(wait-time.Duration(random*float64(wait/4)), first)
@@ -49,7 +49,8 @@ func (m *machine) askForAttention(err *errcode.Error) {
 	m.addPause(PauseRecoverableError)
 	m.NotBefore = m.c.Now
 	if m.Resolves > 0 {
-		// The resolver's last response did not help, so wait before asking again.
+		// The URL resolver was already called and its response did not fix the error, so back off before calling it
+		// again.
 		m.NotBefore = m.c.Now.Add(backoffBetween(minResolveWait, maxResolveWait, m.Resolves, m.c.Random))
 	}
 	m.pause()
@@ -98,7 +99,8 @@ func (m *machine) expire() {
 	m.end(PhaseFailed, why)
 }
 
-// onResolved resumes with the resolver's response, or schedules another call.
+// onResolved resumes the transfer with the URL and headers that the resolver returned, or schedules another call if
+// there are none.
 func (m *machine) onResolved(ev Resolved) {
 	if !m.Resolving {
 		return
@@ -121,7 +123,8 @@ func (m *machine) onResolved(ev Resolved) {
 	m.unpause(PauseRecoverableError)
 }
 
-// unpause removes pause reasons, and queues the transfer if no reason is left.
+// unpause clears the given reasons for pausing the transfer, and queues it if it is no longer paused for any other
+// reason.
 func (m *machine) unpause(reasons ...PauseReason) {
 	m.Pauses = slices.DeleteFunc(slices.Clone(m.Pauses), func(r PauseReason) bool { return slices.Contains(reasons, r) })
 	if len(m.Pauses) == 0 {
@@ -131,13 +134,12 @@ func (m *machine) unpause(reasons ...PauseReason) {
 	}
 }
 
-// resolvable reports whether the transfer has a resolver and waits only for the resolver's
-// response.
+// resolvable reports whether the transfer has a URL resolver and is not paused by a user or by its client exiting.
 func (s *State) resolvable() bool {
 	return s.Spec.Resolver.URL != "" && !slices.Contains(s.Pauses, PauseApplication) && !s.held()
 }
 
-// WakeAt returns the time of a paused transfer's next step, or zero if there is none.
+// WakeAt returns the time at which a paused transfer must next be woken, or the zero time if there is none.
 func (s *State) WakeAt() time.Time {
 	switch {
 	case s.Phase != PhasePaused:

@@ -33,7 +33,8 @@ func (m *machine) onStart() *errcode.Error {
 func (m *machine) onPause(ev Pause) *errcode.Error {
 	switch {
 	case m.Phase == PhaseIdle && (!ev.Unattended || m.AwaitsContent()):
-		// An interrupted command may pause an idle transfer, to record the rest of its list without starting it.
+		// An idle transfer normally cannot be paused. The exception is an interrupted command, which saves the rest of
+		// its URL list as paused transfers without starting them.
 		return m.conflict("pause", "not started yet")
 	case m.Phase == PhaseCompleting:
 		return m.conflict("pause", "file is being finalized")
@@ -50,7 +51,8 @@ func (m *machine) onPause(ev Pause) *errcode.Error {
 	return nil
 }
 
-// hold pauses a transfer that no client is running, unless a user already paused it.
+// hold pauses a transfer because the client that was running it has exited. It does nothing if a user already paused
+// the transfer.
 func (m *machine) hold() {
 	if slices.Contains(m.Pauses, PauseApplication) {
 		return
@@ -103,8 +105,8 @@ func (m *machine) onResume() *errcode.Error {
 	m.noteWait() // the scheduled start time may have passed during the pause
 	m.Failures = 0
 	m.Overdue = false
-	// Resuming after a process restart must not extend the retry deadline. But if the deadline passed while nothing was
-	// running, reset it, or the first failure would be final.
+	// Resuming after a process restart must not extend the retry deadline. However, reset the deadline if it passed
+	// while the process was not running, or the first failure would be fatal.
 	if !m.held() || m.c.Now.Sub(m.FailingSince) >= m.Spec.RetryFor {
 		m.endOutage()
 	}
@@ -114,7 +116,7 @@ func (m *machine) onResume() *errcode.Error {
 	if !slices.Contains(m.Pauses, PauseApplication) && !m.held() {
 		m.startNow() // resuming a transfer that no user paused starts it immediately
 	}
-	// The user may know that the network is back.
+	// Clear the no-network pause too, since the user may know that the network is back.
 	m.unpause(PauseApplication, PauseRecoverableError, PauseNoNetwork, PauseSystemPolicy)
 	return nil
 }
@@ -122,8 +124,8 @@ func (m *machine) onResume() *errcode.Error {
 func (m *machine) onCancel(ev Cancel) *errcode.Error {
 	switch m.Phase {
 	case PhaseCompleting:
-		// The result may already be published, so the transfer is canceled only if publishing has
-		// certainly failed.
+		// The result may already have been published, so just record the request. The transfer is canceled only once
+		// publishing is known to have failed.
 		if !m.CancelWanted {
 			m.CancelWanted = true
 			m.CanceledBy = ev.By
@@ -136,15 +138,16 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 	case PhaseCompleted, PhaseCanceled:
 		return nil
 	case PhaseFailed:
-		// The transfer stays failed, but its stored bytes are removed.
+		// Canceling a failed transfer only removes its partial data. The transfer stays failed.
 		if left := m.releaseUploads(); len(left) > 0 {
 			m.persist()
 			m.removeAll(left)
 		}
 		return nil
 	}
-	// This move is waiting to remove its source, which may already have a temporary name. Fail it instead of canceling
-	// it, so that the error reports this and the move can be retried.
+	// The move has copied the file but is still retrying the removal of its source, which may already have a temporary
+	// name. Fail the move instead of canceling it, so that the error mentions the leftover source and the move can be
+	// retried.
 	if m.Delivered && !m.Renames && !m.FailingSince.IsZero() && m.Err != nil {
 		m.end(PhaseFailed, errSourceLeft(m.Err))
 		return nil
@@ -186,7 +189,7 @@ func (m *machine) onRetry(ev Retry) *errcode.Error {
 		m.AnswerSize = 0
 		m.Started = time.Time{}
 		m.Finished = time.Time{}
-		// A search for a lost upload may be running.
+		// Stop any running search for an upload whose ID was never saved.
 		m.do(Halt{})
 		m.queue(time.Time{})
 		return nil

@@ -15,13 +15,14 @@ import (
 // other source is first spooled (stored temporarily), and the upload reads the spooled content.
 // State.Gen holds the version of the source.
 
-// AwaitsSource reports whether a copy between two servers has no content to send yet.
+// AwaitsSource reports whether the transfer is a copy between two servers that must open or spool its source before it
+// can send anything.
 func (s *State) AwaitsSource() bool {
 	return s.Spec.BetweenServers() && !s.Gen.Resumable && s.Gen.SpoolPin == request.Pin{}
 }
 
-// prepareSource opens the source of a copy. A destination on a file server is checked first, so
-// that a wrong login or an existing file does not waste a download.
+// prepareSource opens the source of a server-to-server copy. If the destination is a file server, it is checked first,
+// so that the source is not downloaded in vain when the login is wrong or the file already exists.
 func (m *machine) prepareSource() {
 	switch s := &m.Session; {
 	case !m.Spec.Destination.Scheme().ServesFiles(), s.URL != "", s.Exposed:
@@ -33,14 +34,14 @@ func (m *machine) prepareSource() {
 	}
 }
 
-// openSource requests the source from its first byte. If whole is true, the request has no range.
+// openSource requests the source from its first byte. If whole is true, the request has no Range header.
 func (m *machine) openSource(whole bool) {
 	whole = whole || m.Spec.MayGrow(m.Spec.Source.Place) || m.fallback(FallbackWhole) != nil
 	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactLocation(m.Spec.Source.URL()), Node: m.c.Node, Whole: whole})
 	m.do(Open{URL: m.Spec.Source.URL(), Whole: whole})
 }
 
-// openedWhole reports whether the source was last requested without a range.
+// openedWhole reports whether the last request for the source had no Range header.
 func (m *machine) openedWhole() bool {
 	last := len(m.History) - 1
 	return last >= 0 && m.History[last].Whole
@@ -58,7 +59,8 @@ func (m *machine) onSourceOpenFailed(err *errcode.Error) {
 	}
 }
 
-// maxSpooledOnce is the size in bytes up to which a source is spooled because its server may deliver it only once.
+// maxSpooledOnce is the size in bytes of the largest source that is saved to temporary storage in case its server
+// allows only one download.
 const maxSpooledOnce = 1 << 30
 
 // onSourceOpened decides whether the source is streamed or spooled.
@@ -123,8 +125,8 @@ func (m *machine) sendSource(size int64) {
 	m.sendNext()
 }
 
-// onSourceLost handles a source that no longer delivers the recorded version. The last bytes of the
-// content were not sent, so the destination has not completed the upload.
+// onSourceLost handles a source that can no longer supply the version being copied. The upload cannot have completed,
+// because the end of the content was never sent.
 func (m *machine) onSourceLost(err *errcode.Error) {
 	// If the source has no modification date, treat the first change of its entity tag as a new
 	// version. Further changes mean that the server's tags are unstable.
@@ -134,8 +136,8 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 		m.end(PhaseFailed, err)
 		return
 	case m.Outlasts(err), err.Code.Class() == errcode.Transient && !newTag && !m.hasFailedTooOften():
-		// Retry: the host name may lead to several servers, and another one may still have the
-		// recorded version of the source.
+		// Retry, because the host name may resolve to several servers, and one of the others may still have the version
+		// being copied.
 		m.Session.Sent = m.Session.Sent && m.Spec.Outgoing.InPlace
 		m.retryLater(err, m.Spec.Retries)
 		return
@@ -171,7 +173,7 @@ func (m *machine) mayStartOver() bool {
 	return s.Protocol != outgoing.ProtocolRange && o.IdempotencyKey == ""
 }
 
-// forgetSource drops the version of the source, so that the next attempt opens it again.
+// forgetSource clears the recorded source version, so that the next attempt reopens the source.
 func (m *machine) forgetSource() {
 	m.Gen = Generation{Number: m.Gen.Number + 1}
 	m.Spec.Outgoing.SourcePin = request.Pin{}
@@ -180,7 +182,8 @@ func (m *machine) forgetSource() {
 	m.HasCRC64 = false
 }
 
-// retrySource makes a retried copy reopen its source if the source's content caused the failure.
+// retrySource is called when a failed copy between two servers is retried. If the source's content caused the failure
+// and nothing was uploaded, it forgets the recorded source version so that the source is opened again.
 func (m *machine) retrySource() {
 	if !m.Spec.BetweenServers() || m.Err == nil || m.Session.Bytes() > 0 {
 		return

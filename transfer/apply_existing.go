@@ -6,17 +6,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// ExaminesKept reports whether an existing destination must match the declared checksum and size to be skipped. Streams
-// are exempt: clients always declare both values to identify the stream's content, not to check an existing file.
+// ExaminesKept reports whether an existing destination file must be checked against the declared checksum and size
+// before --if-exists skip may keep it. It returns false for streams, whose clients always declare both values to
+// identify the content, not to check an existing file.
 func (s *State) ExaminesKept() bool {
 	declared := s.Spec.HasChecksum() || s.Spec.Size >= 0
 	readable := s.Spec.Direction != request.Upload || s.Spec.Destination.Scheme().ServesFiles()
 	return s.Spec.IfExists == request.IfExistsSkip && declared && readable && !s.Spec.Stream && !s.Session.Exposed
 }
 
-// KeepsEqual reports whether a download first checks if the destination file already has the declared checksum.
-// Downloads created by applications do. Commands, syncs and warm sets need a record of the source's version, so they
-// check only after [State.ExpectResult].
+// KeepsEqual reports whether a download should first check if the destination file already has the declared checksum.
+// This is the default for downloads created by applications. Commands, syncs and cache warming need to record the
+// source's version, so they check only after a call to [State.ExpectResult].
 func (s *State) KeepsEqual() bool {
 	spec := &s.Spec
 	toFile := spec.Direction != request.Upload && spec.Destination.Scheme().IsLocal() && !spec.NameLater

@@ -19,11 +19,12 @@ const (
 	// FallbackWhole requests the whole content in a single request without a range, because range
 	// requests fail.
 	FallbackWhole FallbackKind = "WHOLE"
-	// FallbackConnections uses only the working connections, because the server rejected an additional one.
+	// FallbackConnections limits the transfer to the connections that are already open, because the server rejected an
+	// additional one.
 	FallbackConnections FallbackKind = "CONNECTIONS"
 	// FallbackDownload streams the content through the node, because a server-side copy is unavailable.
 	FallbackDownload FallbackKind = "DOWNLOAD"
-	// FallbackDropped uses the other sources, because this source has the wrong content.
+	// FallbackDropped stops using a source that sent the wrong content and continues with the remaining sources.
 	FallbackDropped FallbackKind = "DROPPED"
 )
 
@@ -55,9 +56,9 @@ func (f Fallback) String() string {
 	return "server rejected additional connections, continuing with the open ones: " + f.Reason
 }
 
-// maxResumeFailures is how many consecutive responses may fail to match the stored bytes before
-// those bytes are dropped. Retrying can help, because the host name may lead to several servers,
-// and another one may send a matching response.
+// maxResumeFailures is the number of consecutive failures to resume a download after which its partial data is
+// discarded. Retrying can help, because the host name may resolve to several servers, and one of the others may have
+// the matching version.
 const maxResumeFailures = 2
 
 // fallback returns the current source's fallback of the given kind, or nil if there is none.
@@ -87,7 +88,7 @@ func (s *State) MaxConnections() int {
 	return most
 }
 
-// fallBack records a fallback for the source in use, and replaces an earlier one of the same kind.
+// fallBack records a fallback for the current source, replacing any earlier fallback of the same kind.
 func (m *machine) fallBack(kind FallbackKind, connections int, why *errcode.Error) {
 	others := slices.DeleteFunc(slices.Clone(m.Fallbacks), func(f Fallback) bool { return f.Kind == kind && f.Source == m.SourceIndex })
 	m.Fallbacks = append(others, Fallback{
@@ -109,8 +110,8 @@ func (m *machine) fewerConnections(ev FetchFailed) {
 	}
 }
 
-// asksWhole reports whether the next request has no range. Some servers fail only for ranges, so
-// every other retry omits the range.
+// asksWhole reports whether the next request should omit the Range header. Some servers fail only range requests, so
+// every other retry omits it.
 func (m *machine) asksWhole() bool {
 	if m.wantOffset() > 0 {
 		return false
@@ -128,14 +129,14 @@ func (m *machine) asksWhole() bool {
 	return failures > 0 && failures%2 == 0
 }
 
-// askedWhole reports whether the last request had no range.
+// askedWhole reports whether the last request had no Range header.
 func (m *machine) askedWhole() bool {
 	last := len(m.History) - 1
 	return (last >= 0 && m.History[last].Whole) || (m.Spec.Method != "" && m.Spec.Method != http.MethodGet)
 }
 
-// LoginRefused returns the time of the last request for which the server or a proxy rejected the credentials, or the
-// zero time. It also returns zero while that request is merely being repeated without a range.
+// LoginRefused returns the time of the last request whose credentials were rejected by the server or a proxy. It
+// returns the zero time if there is none, or if that request is being retried without a Range header.
 func (s *State) LoginRefused() time.Time {
 	for i, a := range slices.Backward(s.History) {
 		if a.Err == nil || (a.Err.Code != errcode.Login && a.Err.Code != errcode.ProxyAuth && a.Err.Status != http.StatusUnauthorized) {
@@ -149,8 +150,8 @@ func (s *State) LoginRefused() time.Time {
 	return time.Time{}
 }
 
-// partRefused reports whether a failed range request should be repeated without a range. The stored
-// bytes are kept until the source responds to the repeated request.
+// partRefused reports whether a failed range request should be retried without a Range header. Partial data is kept
+// until the source responds to the retry.
 func (m *machine) partRefused(err *errcode.Error) bool {
 	switch {
 	case m.askedWhole():
@@ -169,7 +170,7 @@ func (m *machine) partRefused(err *errcode.Error) bool {
 	return true
 }
 
-// refusesParts reports whether a server responded to a range request with something other than the
+// refusesParts reports whether err means that the server responded to a range request but did not send the requested
 // range.
 func refusesParts(err *errcode.Error) bool {
 	return err.Status != 0 || err.Code == errcode.RangeIgnored || err.Code == errcode.Range || err.Code == errcode.OtherCopy
@@ -182,14 +183,15 @@ func (m *machine) requestWhole(err *errcode.Error) {
 	m.request(true)
 }
 
-// hasFailedTooOften reports whether the source has failed often enough in a row, without progress, to discard the
-// stored bytes.
+// hasFailedTooOften reports whether the source has failed so many times in a row without progress that the partial data
+// should be discarded.
 func (m *machine) hasFailedTooOften() bool {
 	return m.Failures >= max(1, min(maxResumeFailures, m.Spec.Retries)) && m.transferredBytes() <= m.HighWater
 }
 
-// answeredWhole decides whether the source supports ranges, given its response to a request without a range. A source
-// that rejected a range request is treated as not supporting ranges, whatever the response claims.
+// answeredWhole corrects ev.Ranges, which tells whether the source supports range requests. If the source rejected a
+// range request but answered one without a Range header, it is assumed not to support ranges, even if the response
+// advertises them.
 func (m *machine) answeredWhole(ev *Opened) {
 	ev.Ranges = ev.Ranges && !m.Spec.MayGrow(m.Server())
 	if !m.askedWhole() || m.fallback(FallbackWhole) != nil || m.Err == nil {

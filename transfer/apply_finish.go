@@ -55,13 +55,13 @@ func (m *machine) mismatched(err *errcode.Error) {
 		m.dropSource(err, true)
 		return
 	}
-	// The bytes may have come from different versions, or from another transfer that received
-	// different content.
+	// The data may be a mix of different versions, or may have been copied from another transfer that received
+	// different content, so start over.
 	m.Changes++
 	m.do(Halt{})
 	m.dropGeneration()
-	// Retry with the source that delivered the end of the content. The earlier source may fail
-	// halfway again.
+	// Retry with the source that delivered the end of the content, since the previous source may fail partway through
+	// again.
 	last := m.SourceIndex
 	m.retryLater(err, max(m.Spec.Retries, 1))
 	m.SourceIndex = last
@@ -73,8 +73,8 @@ func (m *machine) publish() {
 	m.complete(m.Gen.Found && len(m.Digests()) == 0)
 }
 
-// complete publishes the object. If check is true, the parts are verified first, which is needed
-// after a change of owner or an interrupted publication.
+// complete publishes the object. If check is true, the parts are verified first, which is necessary if another node
+// took over the transfer or an earlier attempt to publish was interrupted.
 func (m *machine) complete(check bool) {
 	m.do(m.completeEffect(check))
 }
@@ -125,8 +125,8 @@ func (m *machine) onRemoved(ev Removed) {
 	}
 }
 
-// onRemoveFailed schedules another attempt to remove an upload. For an unfinished upload transfer, the attempt is
-// deferred until the transfer finishes. If it finished more than removeTimeout ago, cleanup is left to the server.
+// onRemoveFailed schedules another attempt to remove a partial upload. If the transfer itself is an upload, the attempt
+// is deferred until the transfer finishes, and cleanup is left to the server once removeTimeout has passed since then.
 func (m *machine) onRemoveFailed(ev RemoveFailed) {
 	switch {
 	case m.uploads() && !m.Phase.Terminal():
@@ -137,9 +137,10 @@ func (m *machine) onRemoveFailed(ev RemoveFailed) {
 	}
 }
 
-// FailsWithHost reports whether the transfer fails early, with retries left, when its host is declared dead. This
-// applies to a single-source download that has stored nothing, unless the user configured retries or a first-byte
-// timeout. A long-retry transfer fails early only if it is part of a list, so that the list can finish.
+// FailsWithHost reports whether the transfer should fail without using its remaining retries when its host is declared
+// dead. This applies to a download with a single source and no data yet, unless the user configured retries or a
+// first-byte timeout. A transfer with RetryFor set fails early only if it comes from a URL list, so that the list can
+// finish.
 func (s *State) FailsWithHost() bool {
 	spec := &s.Spec
 	plain := spec.Direction != request.Upload && spec.Source.Scheme().HasHost() && len(spec.Mirrors) == 0 && s.Gen.Ledger.Bytes() == 0
@@ -191,8 +192,8 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 	}
 }
 
-// mayRetryRefusal reports whether to retry when the server rejects a request in the middle of a download. The transfer
-// retries only if it has no usable mirror and the HTTP status is not one that pauses it.
+// mayRetryRefusal reports whether to retry when the server rejects a request in the middle of a download. It returns
+// false if there is a usable mirror or if the HTTP status is configured to pause the transfer.
 func (m *machine) mayRetryRefusal(err *errcode.Error) bool {
 	return m.Spec.Retries > 0 && m.usableSources() == 1 && !slices.Contains(m.Spec.Recoverable, err.Status)
 }
@@ -236,8 +237,8 @@ func (m *machine) restart(err *errcode.Error) {
 	m.requeue(err)
 }
 
-// retryLater releases the slot and retries after a backoff, or fails the transfer if there were
-// too many failures. Progress resets the count.
+// retryLater gives up the transfer's concurrency slot and retries after a backoff, or fails the transfer if there were
+// too many failures. Any progress resets the failure count.
 func (m *machine) retryLater(err *errcode.Error, budget int) {
 	switch {
 	case m.Outlasts(err):
@@ -249,7 +250,7 @@ func (m *machine) retryLater(err *errcode.Error, budget int) {
 	}
 }
 
-// requeue releases the slot and retries after a backoff.
+// requeue gives up the transfer's concurrency slot and schedules a retry after a backoff.
 func (m *machine) requeue(err *errcode.Error) {
 	m.Err = err
 	m.Overdue = false // the server is reachable again
@@ -259,8 +260,8 @@ func (m *machine) requeue(err *errcode.Error) {
 	m.queue(m.c.Now.Add(delay))
 }
 
-// retriesExhausted counts a failure that may be temporary, and reports whether the consecutive
-// failures without progress exceed the budget.
+// retriesExhausted records a transient failure and reports whether the number of consecutive failures without progress
+// now exceeds budget.
 func (m *machine) retriesExhausted(budget int) bool {
 	m.noteProgress()
 	m.Failures++
@@ -276,8 +277,8 @@ func (m *machine) noteProgress() {
 	}
 }
 
-// onRefused handles a permanent error: it uses the next mirror, pauses for a recoverable status,
-// or fails the transfer.
+// onRefused handles a permanent error. It switches to the next mirror if there is one, pauses the transfer if the HTTP
+// status is configured as recoverable, and otherwise fails the transfer.
 func (m *machine) onRefused(err *errcode.Error) {
 	if m.Outlasts(err) && !slices.Contains(m.Spec.Recoverable, err.Status) {
 		m.retrySources(err)
@@ -317,13 +318,13 @@ func (m *machine) onStoreFailed(ev StoreFailed) {
 	case ev.Exists:
 		m.end(PhaseFailed, ev.Err)
 	case ev.MaxParts > 0 && m.Gen.Plan.Count() > ev.MaxParts:
-		// Begin again with larger parts.
+		// The store allows fewer parts than planned, so start over with larger parts.
 		m.Traits.MaxParts = ev.MaxParts
 		m.halt()
 		m.dropGeneration()
 		m.queue(time.Time{})
 	case ev.UploadLost:
-		// The rest of the upload is removed too.
+		// Start over, removing whatever is left of the lost upload.
 		m.do(Halt{})
 		m.dropGeneration()
 		m.retryLater(ev.Err, max(m.Spec.Retries, minStoreRetries))
@@ -356,7 +357,8 @@ func (m *machine) waitForStore(err *errcode.Error) {
 	m.queue(m.c.Now.Add(delay))
 }
 
-// maxStoreBackoff lets a transfer resume soon after its store responds again or has free space.
+// maxStoreBackoff caps the retry delay, so that a transfer resumes soon after its destination becomes available or has
+// free space again.
 const maxStoreBackoff = time.Minute
 
 func (m *machine) storeBackoff(err *errcode.Error) time.Duration {
@@ -378,8 +380,8 @@ func (m *machine) retrySearch(err *errcode.Error) {
 	}
 }
 
-// completeLater repeats the Complete effect later. The last attempt may have published the result,
-// so the transfer cannot do anything else.
+// completeLater schedules a retry of the Complete effect. Retrying is the only safe option, because the last attempt
+// may already have published the result.
 func (m *machine) completeLater(err *errcode.Error) {
 	delay, longRetry := m.countOutage(err)
 	if !longRetry {

@@ -8,17 +8,20 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file applies [errcode.RetryPolicy] to a transfer. Errors covered by long retry are counted in Outages, not in
-// Failures. Otherwise, when a server came back after a day, the transfer would have no retries left for an expired
-// session and would assume that the server rejects ranges; see TestOutageUsesNoRetries.
+// This file applies [errcode.RetryPolicy] to a transfer. Errors that are retried for the RetryFor period ("long retry")
+// are counted in Outages, not in Failures. Otherwise, when a server came back after a day, the transfer would have no
+// retries left to recover from an expired session, and would conclude that the server rejects ranges; see
+// TestOutageUsesNoRetries.
 
-// Outlasts reports whether the transfer uses long retry and err is an error that it waits out.
+// Outlasts reports whether the transfer keeps retrying after err for its RetryFor period. It returns false if RetryFor
+// is not set.
 func (s *State) Outlasts(err *errcode.Error) bool {
 	return s.Spec.RetryFor > 0 && s.retryPolicy().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
 }
 
-// retryPolicy returns the transfer's retry policy. Content held only in memory does not prove that the destination
-// accepts the credentials, and neither do bytes stored before a retry, which may have used other credentials.
+// retryPolicy returns the transfer's retry policy. A transfer that has stored data counts as underway, because that
+// shows that the destination accepted its credentials. Data held only in memory does not count, nor does data stored
+// before a manual retry, which may have changed the credentials.
 func (s *State) retryPolicy() errcode.RetryPolicy {
 	rule := s.Spec.RetryPolicy()
 	inMemory := s.Spec.Direction != request.Upload && s.Gen.Upload == (UploadRef{}) && !s.Delivered
@@ -36,9 +39,9 @@ func (s *State) actsAgain() bool {
 	return method != "" && method != http.MethodGet && method != http.MethodHead && !s.repeatable()
 }
 
-// GivesUpAt returns the time at which a transfer that is waiting only because of long retry will fail. It returns zero
-// for other transfers. Waiting for a network, for free space or for the outcome of publishing does not depend on long
-// retry.
+// GivesUpAt returns the time at which the transfer will fail if it is still retrying only because of its RetryFor
+// period. Otherwise it returns the zero time. Waiting for a network, for free space or for the outcome of publishing is
+// not limited by RetryFor.
 func (s *State) GivesUpAt() time.Time {
 	if !s.Overdue || s.Spec.RetryFor == 0 || s.Phase != PhaseQueued || s.Err == nil || s.Err.Code == errcode.Offline || s.Err.Code == errcode.StoreFull {
 		return time.Time{}
@@ -46,7 +49,8 @@ func (s *State) GivesUpAt() time.Time {
 	return s.FailingSince.Add(s.Spec.RetryFor)
 }
 
-// intercepted reports whether an error looks permanent but may be caused by a captive portal or an unmounted disk.
+// intercepted reports whether err is normally permanent but is retried for the RetryFor period, because a captive
+// portal or an unmounted disk may have caused it.
 func (m *machine) intercepted(err *errcode.Error) bool {
 	return !err.Code.Retryable() && m.Outlasts(err)
 }
@@ -71,7 +75,8 @@ func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, longRetr
 	return delay, step != errcode.GiveUp
 }
 
-// awaitReturn releases the slot and schedules a retry, or fails the transfer if long retry has timed out.
+// awaitReturn gives up the transfer's concurrency slot and schedules a retry, or fails the transfer if its RetryFor
+// period has expired.
 func (m *machine) awaitReturn(err *errcode.Error) {
 	delay, longRetry := m.countOutage(err)
 	if !longRetry {
@@ -83,8 +88,8 @@ func (m *machine) awaitReturn(err *errcode.Error) {
 	m.queue(m.c.Now.Add(delay))
 }
 
-// onHostAway applies another transfer's host error to this transfer, so that it can be flagged as needing attention and
-// can time out without sending a request of its own.
+// onHostAway treats an error that another transfer got from the same host as this transfer's own failure. This lets the
+// transfer be flagged as needing attention, and eventually time out, without sending a request.
 func (m *machine) onHostAway(ev HostAway) {
 	m.noteProgress()
 	if m.FailingSince.IsZero() {
@@ -102,7 +107,9 @@ func (m *machine) onHostAway(ev HostAway) {
 // SharesProbes reports whether the transfer relies on other transfers' requests to detect that its host has recovered.
 func (s *State) SharesProbes() bool { return s.Spec.RetryFor > 0 && len(s.Spec.Mirrors) == 0 }
 
-// TakesHostError reports whether [HostAway] may be applied in place of [Granted].
+// TakesHostError reports whether the transfer is waiting to run and would keep retrying after err. If so, it can be
+// given another transfer's error in a [HostAway] event instead of a [Granted] event, so that it need not contact the
+// unreachable host itself.
 func (s *State) TakesHostError(err *errcode.Error) bool {
 	waits := s.Phase == PhaseQueued || (s.Phase == PhaseCompleting && !s.Delivered)
 	return waits && s.Outlasts(err)

@@ -26,8 +26,8 @@ func (s *State) keptMetadata(ev *Opened) content.Metadata {
 	return m
 }
 
-// ResultMetadata returns the metadata to store with a download's result. An object stores the source's modification
-// time alongside its own; a file gets the source's time only on request.
+// ResultMetadata returns the metadata to store with a download's result. It includes the source's modification time if
+// the destination is an object. For a file, it does so only if RemoteTime is set.
 func (s *State) ResultMetadata() content.Metadata {
 	m := s.Gen.Metadata
 	switch {

@@ -51,9 +51,8 @@ func (m *machine) switchSource(err *errcode.Error) {
 	m.queue(time.Time{})
 }
 
-// retrySources handles a transient error of a source. A failure is counted, and causes a backoff,
-// only after every mirror has been tried, because a long list may begin with many mirrors that are
-// down.
+// retrySources handles a transient error from a source. It counts a failure and backs off only after every mirror has
+// been tried, because a long mirror list may begin with many that are down.
 func (m *machine) retrySources(err *errcode.Error) {
 	m.noteProgress()
 	if m.Failures == 0 && m.followingSource() > m.SourceIndex {
@@ -82,26 +81,26 @@ func (m *machine) dropSource(err *errcode.Error, discard bool) {
 	m.switchSource(err)
 }
 
-// leavesFirstSource reports whether to drop the stored bytes and restart from a mirror whose
-// response cannot be combined with them. That is the case if the source of the stored bytes is
-// unlikely to deliver the rest, and a declared checksum can verify the mirror's content.
+// leavesFirstSource reports whether to discard the partial data and download everything again from a mirror that cannot
+// resume it. This is done if the original source is unlikely to deliver the rest and there is a declared checksum to
+// verify the mirror's content.
 func (m *machine) leavesFirstSource() bool {
 	return m.Spec.HasChecksum() && m.firstSourceLost()
 }
 
-// firstSourceLost reports whether the source of the stored bytes is not likely to deliver the rest.
+// firstSourceLost reports whether the source that supplied the partial data is unlikely to deliver the rest.
 func (m *machine) firstSourceLost() bool {
 	return m.Gen.Source == sourceReplaced || m.SourcesTried > 0 || m.dropped(m.Gen.Source) || m.Failures > m.Spec.Retries/2
 }
 
-// isUnprovenCopy reports whether a different source offers the rest of the content but its version cannot be verified.
-// With no declared checksum and no comparable validator, only the size is known to match.
+// isUnprovenCopy reports whether ev would resume the download from a different source that cannot be verified to have
+// the same version, because there is no declared checksum and no comparable validator. Only the size is known to match.
 func (m *machine) isUnprovenCopy(ev *Opened) bool {
 	return ev.Offset > 0 && m.SourceIndex != m.Gen.Source && !m.Spec.HasChecksum() && !m.Gen.Validator.Comparable(ev.Validator)
 }
 
-// onUnprovenCopy handles a response for which isUnprovenCopy is true. The download starts over with
-// the current source, unless the source of the stored bytes may still deliver the rest.
+// onUnprovenCopy handles a response from a mirror that cannot be verified to have the same version as the partial data.
+// It restarts the download from that mirror, unless the original source may still deliver the rest.
 func (m *machine) onUnprovenCopy() {
 	if m.firstSourceLost() {
 		m.onChanged(nil)

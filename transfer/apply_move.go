@@ -11,9 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// A move is a download or upload with one extra step before it and one after. PrepareMove checks whether the
-// destination is already a copy of the source. RemoveSource runs in COMPLETING, once the record marks the copy as
-// delivered.
+// A move is a download or upload with two extra steps. Before the copy, PrepareMove checks whether the destination
+// already matches the source. After the copy is recorded as delivered, RemoveSource runs in the COMPLETING phase.
 
 // CopiedVersion returns the source version that a move copied to the destination.
 func (s *State) CopiedVersion() content.Version {
@@ -24,8 +23,8 @@ func (s *State) CopiedVersion() content.Version {
 	return s.Gen.Validator.Version(s.Size())
 }
 
-// MayMixVersions reports whether a copy from a file server was resumed. Such a server cannot reveal that a file was
-// rewritten with the same size and modification time.
+// MayMixVersions reports whether the copy may contain data from two versions of the source because it was resumed from
+// a file server. On such a server, a file that was rewritten with the same size and modification time looks unchanged.
 func (s *State) MayMixVersions() bool {
 	resumed := s.Gen.Found || slices.ContainsFunc(s.History, func(a Attempt) bool { return a.Offset > 0 })
 	return resumed && s.Spec.Source.Scheme().ServesFiles()
@@ -61,8 +60,8 @@ func (m *machine) onCopyFound(ev CopyFound) {
 	m.removeSource(RemoveSource{Existed: true, Found: true})
 }
 
-// takeAsResult records a source version as the result without copying it. If the size differs from the declared size,
-// it fails the transfer and returns false.
+// takeAsResult records that the destination already holds the given source version, so nothing needs to be copied. If
+// size differs from the declared size, it fails the transfer and returns false.
 func (m *machine) takeAsResult(source content.Validator, size int64) bool {
 	if err := m.checkDeclaredSize(size); err != nil {
 		m.end(PhaseFailed, err)
@@ -81,8 +80,8 @@ func (m *machine) takeAsResult(source content.Validator, size int64) bool {
 	return true
 }
 
-// delivered completes a transfer whose result is durable or, for a move, starts removing the source. For verified, see
-// [Published].
+// delivered is called once the result is durable. It completes the transfer or, for a move, starts removing the source.
+// verified has the same meaning as in [Published].
 func (m *machine) delivered(verified bool) {
 	if !m.Spec.RemoveSource {
 		m.end(PhaseCompleted, nil)
@@ -155,7 +154,8 @@ func (m *machine) forgetDelivery() {
 	}
 }
 
-// sameMove reports whether the copy that was delivered for a allows b to remove its source.
+// sameMove reports whether b is a move with the same source, request and declared checks as a. If so, a copy that was
+// made for a is good enough for b to remove its source.
 func sameMove(a, b *request.Spec) bool {
 	sameChecks := a.Size == b.Size && a.SHA256 == b.SHA256 && a.Declared == b.Declared
 	return b.RemoveSource && a.Source.Place == b.Source.Place && SameRequest(a, b) && sameChecks

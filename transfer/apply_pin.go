@@ -7,12 +7,12 @@ import (
 	"godwit/transfer/outgoing"
 )
 
-// A local source's pinned version includes its status change time (ctime), which is updated by chmod, a new hard link
-// or an extended attribute. A write that restores the size and modification time looks exactly the same. The upload
-// therefore pins the new version and discards the bytes already sent.
+// The recorded (pinned) version of a local source includes its ctime, which changes on chmod, on a new hard link or
+// when an extended attribute is set. Such changes cannot be distinguished from a write that preserves the size and
+// modification time, so the upload pins the new version and discards the bytes already sent.
 
-// CanRepin reports whether an inactive upload will read its sources again and can start over if only their ctime
-// changed.
+// CanRepin reports whether an upload that is not currently running can safely start over if the ctime of its source
+// files changes.
 func (s *State) CanRepin() bool {
 	active := s.Phase == PhaseRunning || s.Phase == PhaseCompleting
 	mayBeDelivered := s.Delivered || s.Session.Bytes() == s.Spec.ContentSize() || (s.Session.Sent && !s.repeatable())
@@ -25,10 +25,11 @@ func (s *State) canDiscardSent() bool {
 	return s.Session.Protocol != outgoing.ProtocolRange || s.Session.Bytes() == 0
 }
 
-// repin starts an upload over with the new versions of its sources, unless that is unsafe or happened too often.
+// repin restarts an upload whose source files changed only in their ctime, and records their new versions. It fails the
+// upload if restarting is unsafe or has happened too often.
 func (m *machine) repin(ev BodyLost) {
-	// Daily filesystem snapshots during a long outage waste no uploaded data, so they must not use up the restart
-	// limit.
+	// Count a restart only if it discards uploaded data or directly follows another. Otherwise, daily file system
+	// snapshots during a long outage would use up the restart limit.
 	n := len(m.History)
 	consecutive := n > 1 && m.History[n-2].Err != nil && m.History[n-2].Err.Code == errcode.SourceChanged
 	if consecutive || m.Session.Bytes() > 0 {

@@ -11,8 +11,8 @@ func (m *machine) onAcknowledge() *errcode.Error {
 	case m.Acknowledged.IsZero():
 		m.Acknowledged = m.c.Now
 		var left []UploadRef
-		// After seeing a failure, a user may rerun the command to resume. An application no longer has a handle to the
-		// transfer, so discard its partial data.
+		// Keep a failed command's partial data, since the user may rerun the command to resume. An application cannot
+		// resume a transfer after acknowledging it, so discard its data.
 		if m.Phase == PhaseFailed && m.Spec.OfApplication() {
 			left = m.releaseUploads()
 		}

@@ -6,8 +6,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A move within one server or file system needs no copy. The source version to be renamed is recorded first, so that
-// the next owner can recognize it at the destination. RemoveSource then performs the rename.
+// A move within one server or file system is done by renaming. The source's version is saved first, so that a node that
+// takes over the transfer can recognize the file at the destination. RemoveSource then performs the rename.
 
 // TriesRename reports whether a move should try a rename first. A copy that already has partial data is resumed
 // instead.

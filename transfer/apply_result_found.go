@@ -10,13 +10,13 @@ import (
 // Tokens is a set of upload tokens that belong to one download.
 type Tokens struct {
 	current, nonce string
-	// In addition to current, the set contains all tokens numbered higher than after.
+	// after is a sequence number. The set contains current and every token of this download that has a higher number.
 	after int
 }
 
-// ResultTokens returns the tokens that identify a destination file as this download's verified result. Tokens from
-// abandoned attempts are included only if no checksum is declared, because the user may have changed the checksum
-// since.
+// ResultTokens returns the tokens that mark a destination file as the verified result of this download. If a checksum
+// is declared, tokens from abandoned attempts are excluded, because those attempts may have verified a different
+// checksum.
 func (s *State) ResultTokens() Tokens {
 	tokens := Tokens{current: s.Gen.Token, nonce: s.Nonce}
 	if s.Spec.HasChecksum() {
@@ -32,7 +32,7 @@ func (t Tokens) Contain(token string) bool {
 	return own && err == nil && (token == t.current || number > t.after)
 }
 
-// onResultFound completes a download whose result was published but not recorded as such.
+// onResultFound completes a download whose result was already published by an attempt that did not record its success.
 func (m *machine) onResultFound(ev ResultFound) {
 	if !m.active() {
 		return

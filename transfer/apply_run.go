@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// onRecovered takes over a transfer from a previous owner, whose last steps are unknown. The first
-// write of the record claims it for this node.
+// onRecovered takes over a transfer from its previous owner, which may have done more than the saved state shows. This
+// node claims the transfer by saving the state for the first time.
 func (m *machine) onRecovered(ev Recovered) {
 	if m.running() && !ev.LostAt.IsZero() && !m.LastRanOn(m.c.Node) {
 		m.recordEnd(ev.LostAt, NodeDied)
@@ -19,8 +19,8 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.Gen.Upload == (UploadRef{}) && !m.uploads() && !m.Phase.Terminal() && m.Phase != PhaseIdle && !m.Delivered {
 		m.MaybeBegun = true
 	}
-	// A failover within a service does not count as a delay. In records from earlier versions, the outage count is the
-	// only sign of a delay.
+	// Mark the transfer as delayed if it is being paused or was in an outage. A failover alone does not count as a
+	// delay. Outages is checked because state saved by earlier versions has no other indication of a delay.
 	if !m.Phase.Terminal() && (ev.Hold || m.Outages > 0) {
 		m.noteWait()
 	}
@@ -28,8 +28,8 @@ func (m *machine) onRecovered(ev Recovered) {
 		return
 	}
 	if ev.Hold && m.Waits() {
-		// Otherwise a transfer whose command was killed would be shown as scheduled, and would run in the
-		// node of any later command when its link changes; see TestHoldEndsAWait.
+		// Pause the transfer. Otherwise, after its command was killed, it would still be shown as scheduled, and any
+		// later command's node would run it when the network link changed; see TestHoldEndsAWait.
 		m.hold()
 	}
 	switch waits := m.Phase == PhaseQueued; {
@@ -44,7 +44,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	case m.Phase == PhaseRunning, m.Phase == PhaseVerifying:
 		m.queue(time.Time{})
 	case m.Phase == PhaseCompleting:
-		// Publishing must be finished, which needs a slot.
+		// The transfer needs a concurrency slot to finish publishing.
 		m.persist()
 		m.do(Queue{})
 	default:
@@ -114,7 +114,8 @@ func (m *machine) beginCopy() {
 		m.Gen.Ledger.Drop(m.Gen.Plan.Count()) // the last part is durable only in the published object
 		m.onPartsFound(PartsFound{Parts: m.Gen.Ledger.Parts()})
 	case m.Gen.Discarded > 0 && m.Gen.Resumable:
-		// Do not list the parts: the store would report the discarded ones as corrupt.
+		// Use the recorded parts instead of listing them, because the store would report parts whose disk space was
+		// freed as corrupt.
 		m.onPartsFound(PartsFound{Parts: append(m.Gen.Ledger.Parts(), m.Gen.Ledger.Beginnings()...)})
 	case m.Gen.Upload != (UploadRef{}) && m.Gen.Resumable:
 		m.do(ListParts{Upload: m.Gen.Upload})
@@ -205,9 +206,11 @@ func (m *machine) onOpened(ev Opened) {
 // would otherwise be mistaken for a new version and replace the stored bytes; see TestMessageInPlaceOfTheRest.
 func (m *machine) checkPage(ev *Opened) *errcode.Error {
 	newPage := ev.Response.Page() && !m.Response.Page()
-	// A server may send the real file with another Content-Type.
+	// The Content-Type may be wrong, so accept a response of the expected size if it has the same version or a checksum
+	// will verify it.
 	isFile := ev.Size >= 0 && ev.Size == m.Gen.Plan.Size && (m.Spec.HasChecksum() || m.Gen.Validator.Same(ev.Validator))
-	// The plan was discarded if the download could not resume, so use any known size.
+	// Use the best available estimate of the file's size. The part plan alone is not enough, because it is discarded
+	// when a download cannot resume.
 	fileSize := max(m.Gen.Plan.Size, m.Response.FileSize(), m.HighWater)
 	switch {
 	case ev.PageErr != nil:
@@ -257,7 +260,7 @@ func (m *machine) onSameContent(ev Opened) {
 	case !m.askedWhole() && !m.hasFailedTooOften():
 		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "server ignored the range request and sent the whole file"), m.Spec.Retries)
 	default:
-		// The response starts at byte 0.
+		// The server ignored the range and is sending the file from byte 0, so discard the partial data and start over.
 		m.dropGeneration()
 		ev.Ranges = false
 		m.newGeneration(ev)
@@ -312,8 +315,7 @@ func (m *machine) onOverran(ev Overran) {
 // onChanged restarts the download because the content changed. The response is reused if it starts at byte 0.
 func (m *machine) onChanged(ev *Opened) {
 	if m.Gen.Source != sourceReplaced {
-		// Count the change only if the URL is the same. A replaced URL may well have different
-		// content.
+		// Count the change only if the URL was not replaced, since a new URL can be expected to have different content.
 		m.Changes++
 	}
 	if m.Changes > errcode.MaxRestarts {
@@ -322,7 +324,7 @@ func (m *machine) onChanged(ev *Opened) {
 	}
 	usable := ev != nil && ev.Offset == 0
 	if !usable {
-		// Nothing may be written to an upload that is being removed.
+		// Stop all running operations first, so that nothing writes to the partial data while it is being removed.
 		m.do(Halt{})
 	}
 	m.dropGeneration()
@@ -405,7 +407,8 @@ func (m *machine) fetchOrBegin() {
 
 func (m *machine) onBegun(ev Begun) {
 	if !m.Phase.Terminal() && (!m.hasPlan() || m.Gen.Upload != (UploadRef{})) {
-		// The upload is no longer needed. The next Begin finds it again.
+		// The transfer does not need the newly created upload right now, so ignore it. A later Begin will find it
+		// again.
 		return
 	}
 	m.MaybeBegun = false
@@ -417,7 +420,8 @@ func (m *machine) onBegun(ev Begun) {
 		m.effects = append([]Effect{Persist{}}, m.effects...)
 		return
 	case !m.running():
-		// The next run uses the upload.
+		// The transfer stopped while the upload was being created. Record the upload so that it is used when the
+		// transfer runs again.
 		m.Gen.Upload = ev.Upload
 		m.persist()
 		return
@@ -433,8 +437,8 @@ func (m *machine) onBegun(ev Begun) {
 	m.do(Fetch{})
 }
 
-// onPartsFound replaces the ledger with the parts that the store lists. A part that is missing from
-// the record is accepted only if the store has its checksum.
+// onPartsFound replaces the recorded list of parts with the parts that the store lists. A part that was not recorded is
+// accepted only if the store has its checksum.
 func (m *machine) onPartsFound(ev PartsFound) {
 	if !m.running() {
 		return
@@ -503,8 +507,8 @@ func (m *machine) onPartStored(ev PartStored) {
 	}
 }
 
-// onPartGrown adds bytes of an incomplete part. These bytes survive a crash only if the upload is
-// recorded.
+// onPartGrown records progress on an incomplete part. The new bytes survive a crash only if the upload has been saved
+// in the transfer's state.
 func (m *machine) onPartGrown(ev PartGrown) {
 	if !m.running() || !m.Gen.Ledger.AddBeginning(ev.Part) {
 		return
@@ -520,17 +524,18 @@ func (m *machine) onPartGrown(ev PartGrown) {
 // firstCheckpoint is how long a download to a file may run before its partial file is first checkpointed.
 const firstCheckpoint = 500 * time.Millisecond
 
-// FirstCheckpointDue reports whether a download to a file has run too long with stored parts that a crash would lose. A
-// small file's record is not written when the download starts, and another part may never arrive to trigger a
-// checkpoint.
+// FirstCheckpointDue reports whether a download to a file has run long enough to need its first checkpoint. A small
+// download's state is not saved when it starts, so a crash would lose its stored parts, and there may be no further
+// part to trigger a regular checkpoint.
 func (s *State) FirstCheckpointDue(now time.Time) bool {
 	resumable := s.Phase == PhaseRunning && s.Traits.ReadBack && s.Gen.Resumable
 	unrecorded := s.Gen.Plan.Size <= maxRefetch && s.PersistedBytes == 0 && s.Gen.Ledger.Bytes() > 0
 	return resumable && unrecorded && now.Sub(s.Persisted) >= firstCheckpoint
 }
 
-// onLingered writes the first checkpoint. It does not postpone the next regular checkpoint, which the followers of a
-// shared download wait for.
+// onLingered writes the first checkpoint of a download that has been running for a while without one. It does not
+// restart the checkpoint interval, because other transfers that share this download are waiting for the next regular
+// checkpoint.
 func (m *machine) onLingered() {
 	if m.FirstCheckpointDue(m.c.Now) {
 		m.PersistedBytes = m.transferredBytes()

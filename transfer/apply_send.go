@@ -12,9 +12,9 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// An upload tracks its progress in a session, as a download does in a generation. Before resending anything, it queries
-// the server for the bytes already received. If the server cannot be queried, a request is repeated only if that is
-// safe.
+// An upload tracks its progress in State.Session, as a download does in State.Gen. Before resending anything, it asks
+// the server how many bytes it has received. If the server does not support that, a request is repeated only if it is
+// safe to do so.
 
 const (
 	// maxSessionsLost is how many times the server may lose the session before the upload fails.
@@ -76,9 +76,8 @@ func (m *machine) sendNext() {
 	}
 }
 
-// noteExposure sets Session.Exposed if the last attempt of an in-place upload has an unknown
-// outcome, and so may have written the destination. The server is then queried before anything is
-// sent again.
+// noteExposure records that the last attempt of an in-place upload may have written to the destination file, because
+// its outcome is unknown. The upload then queries the server before sending anything again.
 func (m *machine) noteExposure() {
 	if s := &m.Session; m.Spec.Outgoing.InPlace && s.Sent {
 		s.Exposed = true
@@ -86,13 +85,14 @@ func (m *machine) noteExposure() {
 	}
 }
 
-// choose sets the protocol and resets the session.
+// choose selects the upload protocol p, for the given reason, and discards any previous session state.
 func (m *machine) choose(p outgoing.Protocol, reason string) {
 	m.Session = outgoing.Session{Protocol: p, Reason: reason}
 }
 
-// send sends the bytes that the server is missing. The attempt is recorded before it starts in two cases: a
-// single-request upload, which cannot be queried later, and an in-place upload, whose file the server may move away.
+// send sends the bytes that the server does not have yet. If the server cannot be asked later whether the request was
+// executed, send first saves the fact that it was attempted. This applies to single-request uploads, and to in-place
+// uploads, whose file the server may move elsewhere.
 func (m *machine) send(from int64) {
 	if !m.Session.Protocol.Resumes() || m.Spec.Outgoing.InPlace {
 		if m.maybeExecuted() {
@@ -109,7 +109,8 @@ func (m *machine) send(from int64) {
 	m.do(Send{From: from})
 }
 
-// maybeExecuted reports whether a request may have been executed and must not be repeated.
+// maybeExecuted reports whether the upload request may already have been executed by the server and is not safe to send
+// again.
 func (m *machine) maybeExecuted() bool { return m.Session.Sent && !m.repeatable() }
 
 func (m *machine) maybeDuplicate(cause *errcode.Error) *errcode.Error {
@@ -163,7 +164,7 @@ func (m *machine) onSessionOpened(ev SessionOpened) {
 	m.send(m.Session.Offset)
 }
 
-// onSessionFound resumes after the bytes that the server has.
+// onSessionFound resumes the upload at the offset reported by the server.
 func (m *machine) onSessionFound(ev SessionFound) {
 	if !m.running() {
 		return
@@ -190,8 +191,8 @@ func (m *machine) onSessionFound(ev SessionFound) {
 	}
 }
 
-// closedOnServer reports whether a file server has the whole content. If the file disappears after
-// that, the server may have processed it.
+// closedOnServer reports whether a file server has received the entire file. If the file then disappears, the server
+// may have processed and removed it.
 func (m *machine) closedOnServer() bool {
 	s := &m.Session
 	return s.Protocol.WritesFiles() && s.Offset > 0 && s.Offset == m.Spec.ContentSize()
@@ -224,7 +225,7 @@ func (m *machine) onConfirmed(ev Confirmed) {
 	}
 }
 
-// onPartSent records each sent part, because the server cannot be queried for its parts.
+// onPartSent saves the state after each uploaded part, because the server cannot be asked later which parts it has.
 func (m *machine) onPartSent(ev PartSent) {
 	if m.running() && m.Session.Add(ev.Part) {
 		m.progressed()
@@ -255,7 +256,7 @@ func (m *machine) onAnswered(ev Answered) {
 	m.HasCRC64 = true
 	m.Failures = 0
 	m.endOutage()
-	// The uploaded object belongs to the user from now on.
+	// Reset the session so that cleanup does not remove the finished upload.
 	m.choose(m.Session.Protocol, m.Session.Reason)
 	m.delivered(false)
 }
@@ -275,7 +276,7 @@ func (m *machine) onSendFailed(ev SendFailed) {
 	case !ev.Unknown:
 		m.Session.Sent = false
 	case m.Session.Concatenate:
-		// Repeating the request would create another upload from the same parts.
+		// The server may already have concatenated the parts, in which case a retry creates a duplicate upload.
 		m.MaybeDuplicate = true
 	}
 	m.noteExposure()
@@ -298,15 +299,16 @@ func (m *machine) onSendFailed(ev SendFailed) {
 	}
 }
 
-// noteMaybeConcatenated records that the server may already have concatenated a complete set of
-// parts. The request will be repeated.
+// noteMaybeConcatenated flags a possible duplicate if all parts were sent. The server may already have concatenated
+// them, and the request to do so will be repeated.
 func (m *machine) noteMaybeConcatenated() {
 	if m.running() && m.Session.Concatenate && m.Session.Bytes() == m.Spec.ContentSize() {
 		m.MaybeDuplicate = true
 	}
 }
 
-// askAgain handles an unexpected response by immediately querying the server's offset.
+// askAgain recovers from an unexpected response during an upload by asking the server, without a backoff, how many
+// bytes it has received.
 func (m *machine) askAgain(err *errcode.Error) {
 	if m.retriesExhausted(m.Spec.Retries) {
 		m.end(PhaseFailed, err)
@@ -348,8 +350,9 @@ func (m *machine) sendAgain(err *errcode.Error) {
 	}
 }
 
-// dropSession resets the session, except for its protocol, Sent and Exposed, and returns the
-// uploads that must be removed on the server.
+// dropSession abandons the upload session so that the content is sent again, and returns the partial uploads that must
+// be removed from the server. It keeps the protocol and the Sent and Exposed flags, which describe what earlier
+// attempts may have done.
 func (m *machine) dropSession() []UploadRef {
 	if m.Session.Bytes() > 0 {
 		m.Restarts++

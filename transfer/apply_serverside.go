@@ -39,7 +39,8 @@ func (m *machine) onCopyFailed(ev CopyFailed) {
 	if !m.active() {
 		return
 	}
-	// Fall back before the retries run out, because a command may stop waiting at that point.
+	// Fall back to downloading before the retries run out, because the command that started the copy may give up at
+	// that point.
 	mayRepeat := ev.Err.Code.Class() == errcode.Transient && m.Outages < min(maxServerSideOutages, m.Spec.Retries)
 	switch {
 	case ev.Exists, ev.MaxParts > 0, m.CancelWanted, mayRepeat:

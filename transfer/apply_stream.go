@@ -11,7 +11,7 @@ import (
 
 const supplyOp = "send content to"
 
-// AwaitsContent reports whether the transfer is a stream whose content has not arrived.
+// AwaitsContent reports whether the transfer is a stream that is still waiting for its content to be supplied.
 func (s *State) AwaitsContent() bool { return s.Spec.Stream && s.Phase == PhaseIdle }
 
 // CheckSupply checks whether the transfer would accept size bytes of content. A negative size means unknown. It fails

@@ -7,11 +7,12 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// This file maintains a transfer's [evidence.Submission]. A delayed transfer's actor checks a file before replacing or
-// moving it, and reports [Yielded] if the file changed after the transfer was submitted.
+// This file tracks when a transfer was submitted; see [evidence.Submission]. If a transfer is delayed, its actor checks
+// each file before replacing or moving it, and sends a [Yielded] event if the file changed after the transfer was
+// submitted.
 
 // Submission returns when the transfer was submitted and whether it was delayed. A scheduled transfer counts as
-// submitted at its start time, so it applies to the files as they are then.
+// submitted at its start time, so it may replace or move any file written before then.
 func (s *State) Submission() evidence.Submission {
 	order := evidence.Submission{Time: cmp.Or(s.SubmittedAt, s.Created), Delayed: s.Delayed || s.Spec.ParentDelayed}
 	if s.Spec.Start.After(order.Time) {
@@ -27,9 +28,9 @@ func (s *State) MayBeDelayed() bool {
 	return order.Delayed || (!s.Spec.ParentScheduled && order.MayBeDelayed(s.Spec.RetryFor))
 }
 
-// onRepeated updates an unfinished transfer's submission time when its command is rerun. Delayed is kept, since the
-// transfer may still be waiting. The record is written only if the submission time can matter, because a rerun list may
-// contain a million transfers.
+// onRepeated updates an unfinished transfer's submission time when its command is rerun. It does not clear Delayed,
+// since the transfer may still be waiting. It saves the state only if the submission time matters, because one command
+// may resubmit a million transfers.
 func (m *machine) onRepeated() {
 	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
 	if mayDestroy && !m.Phase.Terminal() && (m.Delayed || m.Spec.RetryFor > 0) {
@@ -44,8 +45,8 @@ func (m *machine) renewSubmission() {
 	m.Delayed = false
 }
 
-// startNow clears a transfer's scheduled start time. The submission time advances to that start time or to now,
-// whichever is earlier, so that it covers files written in the meantime.
+// startNow clears a transfer's scheduled start time. The submission time becomes that start time or the current time,
+// whichever is earlier, so that the transfer may replace files written while it was waiting.
 func (m *machine) startNow() {
 	if m.Spec.Start.IsZero() {
 		return
@@ -57,13 +58,15 @@ func (m *machine) startNow() {
 	m.Spec.Start = time.Time{}
 }
 
-// noteWait marks the transfer as delayed, unless its start time is still in the future.
+// noteWait marks the transfer as delayed, so that it will not replace files written after it was submitted. Waiting for
+// a scheduled start time does not count.
 func (m *machine) noteWait() {
 	m.Delayed = m.Delayed || !m.c.Now.Before(m.Spec.Start)
 }
 
 func (m *machine) onYielded(ev Yielded) {
-	// If the command was rerun while the actor checked the file, the new submission may cover the file.
+	// If the command was rerun while the file was being checked, the check used the old submission time and must be
+	// repeated.
 	outdated := !ev.SubmittedAt.Equal(m.Submission().Time)
 	publishes := m.Phase == PhaseCompleting && !m.Delivered
 	if m.running() {

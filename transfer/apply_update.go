@@ -75,8 +75,8 @@ func (m *machine) onRenew(ev Renew) {
 	}
 }
 
-// TakesRetryForOf reports whether a repeated request changes the transfer's RetryFor. A request without RetryFor
-// changes only a failed transfer, because a command that attaches to a background transfer must not make it fail
+// TakesRetryForOf reports whether the transfer should use the RetryFor value of a repeated request. A zero value
+// applies only to a failed transfer, so that attaching a command to a background transfer does not make it give up
 // sooner.
 func (s *State) TakesRetryForOf(repeated *request.Spec) bool {
 	takes := s.Phase == PhaseFailed || (!s.Phase.Terminal() && repeated.RetryFor != 0)
@@ -107,7 +107,8 @@ func (m *machine) checkChange(url *string, headers *[]place.Header, network *pla
 	return m.checkSending(url, headers)
 }
 
-// onlyJoins reports whether the update changes only the completion group, which even a finished transfer may join.
+// onlyJoins reports whether the update changes nothing but the completion group. Such an update is allowed even for a
+// finished transfer.
 func (u *Update) onlyJoins() bool {
 	return u.CompletionGroup != nil && !u.changesRequest() && u.RetryFor == nil && u.ProxyVariables == nil &&
 		u.Priority == nil && u.Cost == nil && u.RateLimit == nil && u.RateSchedule == "" && u.Start == nil && u.WhileAttached == nil && u.Group == nil
@@ -121,8 +122,8 @@ func (u *Update) changesHeaders() bool {
 	return u.Headers != nil || len(u.RemoveHeaders)+len(u.SetHeaders)+len(u.AppendHeaders) > 0
 }
 
-// headers returns the new headers. Each header is already valid, but together they may exceed the
-// limit.
+// headers applies the update's header changes to now and returns the result. It validates the result again, because
+// headers that are each valid may together exceed the size limit.
 func (u *Update) headers(now []place.Header) ([]place.Header, *errcode.Error) {
 	if !u.changesHeaders() {
 		return now, nil
@@ -242,7 +243,8 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	}
 }
 
-// onNamed records the final destination before anything is written, so that a crash leaves no bytes under another name.
+// onNamed handles the file name chosen for a download that started with a placeholder name. It saves the name before
+// anything is written, so that a crash leaves no partial data under another name.
 func (m *machine) onNamed(ev Named) *errcode.Error {
 	if !m.running() || m.hasPlan() {
 		return m.conflict("name", "transfer is not waiting for a file name")

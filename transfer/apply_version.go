@@ -4,10 +4,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// provesVersion reports whether a response proves that it has the same version as the stored bytes,
-// given that it does not contradict them. A response that starts at byte 0 must include a
-// validator, because its request did not specify one. A file server must also report the size,
-// which is needed to check the end of the file.
+// provesVersion reports whether a response is known to have the same version as the partial data, assuming that their
+// validators do not conflict. A response that starts at byte 0 must include a validator, because its request was not
+// conditional. A file server must also report the size, which is needed to detect a truncated file.
 func (m *machine) provesVersion(ev Opened) bool {
 	switch {
 	case ev.Offset > 0:
@@ -70,8 +69,8 @@ func (s *State) encodingWarning() *errcode.Error {
 	return errcode.Errorf(errcode.Encoded, "file is compressed (server sent Content-Encoding %s); decompress it", extra)
 }
 
-// warnOfIncomplete sets a warning, which may be nil, unless a declared checksum or size will prove that
-// the content is complete.
+// warnOfIncomplete records a warning that the content may be incomplete, unless there is a declared checksum or size to
+// verify it against. warning may be nil.
 func (m *machine) warnOfIncomplete(warning *errcode.Error) {
 	if m.Gen.Warning == nil && !m.Spec.HasChecksum() && m.Spec.Size < 0 {
 		m.Gen.Warning = warning

@@ -10,7 +10,7 @@ import (
 // This file handles transfers that are paused waiting for a network link, their start time, or a resource that is
 // unavailable on the node.
 
-// Waits reports whether the transfer is paused and will resume automatically when it may run.
+// Waits reports whether the transfer is paused but will resume automatically once it is allowed to run.
 func (s *State) Waits() bool { return s.Phase == PhasePaused && s.WaitReason != "" }
 
 // IsStopped reports whether the transfer is paused and will not resume automatically.
@@ -47,7 +47,7 @@ func (m *machine) onMustWait(ev MustWait) {
 	m.pause()
 }
 
-// onMayRun ends the wait. A transfer that a user paused stays paused.
+// onMayRun resumes a transfer that was waiting for permission to run, unless a user has also paused it.
 func (m *machine) onMayRun() {
 	if m.Waits() {
 		m.stopWaiting()

@@ -13,9 +13,10 @@ package transfer
 // published file has a hole, and the client removes it.
 
 const (
-	// minWindow leaves room for the bytes that are kept behind the reader.
+	// minWindow is the smallest window size. It leaves room for the bytes that are retained after the reader has
+	// consumed them.
 	minWindow = 32 << 20
-	// minSpace is the disk space for those bytes and for records, without the part that is being fetched.
+	// minSpace is the disk space needed for retained bytes and saved state, not counting the part being downloaded.
 	minSpace = 10 << 20
 	// maxResumableWindow limits how far the connections can get ahead of the reader.
 	maxResumableWindow = 1 << 30
@@ -26,7 +27,8 @@ func (s *State) Window() int64 {
 	spec := &s.Spec
 	size := max(spec.WindowSize, minWindow)
 	fits := !s.Gen.Plan.Growing && s.Gen.Plan.Size <= spec.WindowSize
-	// WindowSize is half of the free space. A download that cannot reserve its size waits without filling the disk.
+	// WindowSize is set to half of the free disk space. If there is not even room for a window, do not use one. The
+	// download then waits until it can reserve space for the whole file, instead of filling the disk.
 	noRoom := spec.WindowSize < (minSpace+s.Gen.Plan.PartSize)/2
 	needsFile := spec.RandomAccess || spec.RemoveSource || !spec.ContinueFrom.IsZero()
 	switch {

@@ -6,18 +6,17 @@ import (
 	"godwit/transfer/parts"
 )
 
-// Effect is an output of Apply: an action that the caller must execute. Effects are executed in
-// order. Effects after a Persist wait until the record is written, and are dropped if another owner
-// has written it.
+// Effect is an action that Apply returns for the caller to execute. Effects must be executed in order. Those after a
+// Persist wait until the state is saved, and are dropped if another node saved it first.
 type Effect interface{ effect() }
 
 // Effects returned by Apply.
 type (
 	// Persist writes the record.
 	Persist struct{}
-	// Open requests the content, starting at Offset. If Offset is not 0, the request includes the
-	// generation's validator. If Whole is set, the request has no range and Offset is 0. The
-	// response is Opened or OpenFailed, and the body stays open for the Fetch that follows.
+	// Open requests the content, starting at Offset. If Offset is not 0, the request is conditional on the validator of
+	// the partial data. If Whole is set, the request has no Range header and Offset is 0. The response is Opened or
+	// OpenFailed, and the body stays open for the Fetch that follows.
 	Open struct {
 		URL    string
 		Offset int64
@@ -40,7 +39,7 @@ type (
 	// Fetch fetches all missing parts, starting with the body that Open left open. Each part is
 	// reported by PartStored. If no upload was begun, the content is kept in memory until Complete.
 	Fetch struct{}
-	// Discard frees the disk space of the first Size bytes of an upload. It has no response.
+	// Discard frees the disk space used by the first Size bytes of an unpublished object. It has no response.
 	Discard struct {
 		Upload UploadRef
 		Size   int64
@@ -48,8 +47,8 @@ type (
 	// Halt stops all running operations and closes the body. Stopped operations report no more events. Pending requests
 	// and store calls are dropped too, except Remove.
 	Halt struct{}
-	// Digest reads the object, or an upload's content, and computes its digests. The response is Digested, StoreFailed
-	// or, for an upload, SendFailed.
+	// Digest computes the digests of a downloaded object or of the content to be uploaded. The response is Digested,
+	// StoreFailed or, for an upload, SendFailed.
 	Digest struct{ Upload UploadRef }
 	// Complete publishes the object. If Check is set, the object's parts are verified first. The
 	// response is Published or StoreFailed. For content that was kept in memory,
@@ -62,8 +61,8 @@ type (
 		Replace bool
 		Check   bool
 	}
-	// Remove aborts an object, or deletes an upload on the server. For an upload on a server, Name
-	// is the protocol and ID is the URL. The response is Removed or RemoveFailed.
+	// Remove deletes an unpublished object from a store, or an unfinished upload from a server. In the latter case,
+	// Upload.Name is the protocol and Upload.ID is the URL. The response is Removed or RemoveFailed.
 	Remove struct{ Upload UploadRef }
 	// PrepareMove checks that a move's source and destination are different files, and compares an existing destination
 	// with the source. The response is MovePrepared, CopyFound or RenamePlanned.
@@ -75,7 +74,7 @@ type (
 		// Existed is set if the destination may have existed before the move. Found is set if the existing destination
 		// was verified to be a copy.
 		Existed, Found bool
-		// Verified is copied from [Published].
+		// Verified is set if the store confirmed the copy's checksum; see [Published].
 		Verified bool
 	}
 	// SpoolSource stores the opened source's body at State.Spool. The response is SourceSpooled, OpenFailed, BodyLost
@@ -93,7 +92,7 @@ type (
 	// parts. Progress is reported by Confirmed and PartSent. The final response is the event
 	// Answered or SendFailed.
 	Send struct{ From int64 }
-	// Queue requests a slot, not before the given time.
+	// Queue requests a concurrency slot for the transfer, to be granted no earlier than NotBefore.
 	Queue struct{ NotBefore time.Time }
 	// Release releases the slot.
 	Release struct{}

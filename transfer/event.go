@@ -14,11 +14,11 @@ import (
 // Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
-// User commands. Each may be rejected; see Apply.
+// Events that represent user commands. Apply may reject any of them.
 type (
 	// Start starts an idle transfer.
 	Start struct{}
-	// Supply gives a stream its spooled content, and starts the transfer.
+	// Supply provides the temporary file that holds a streamed transfer's content, and starts the transfer.
 	Supply struct {
 		Source string
 		Pin    request.Pin
@@ -34,8 +34,8 @@ type (
 		By, ByUser, Reason string
 		IfStalled          bool
 	}
-	// Retry reruns a failed transfer, keeping its partial data. It counts as a new submission unless KeepOrder is set,
-	// which marks an automatic retry.
+	// Retry reruns a failed transfer, keeping its partial data. It resets the submission time unless KeepOrder is set,
+	// as it is for automatic retries.
 	Retry struct{ KeepOrder bool }
 	// Repeated reports that the transfer was requested again, by a user or by a sync that just checked the destination.
 	Repeated struct{}
@@ -49,16 +49,15 @@ type (
 		// unreadable.
 		Named bool
 	}
-	// Replace replaces the spec of a download that is not running, except for its id and
-	// destination. For an upload, it replaces only the options that do not affect the content.
-	// Nonce is the nonce that a new transfer with this spec would have.
+	// Replace replaces the spec of a download that is not running, keeping only its ID and destination. For an upload,
+	// it replaces only the options that do not affect the content. Nonce is the value of State.Nonce for the new spec.
 	Replace struct {
 		Spec  request.Spec
 		Nonce string
 	}
 	// Update changes a transfer's settings. Nil fields are left unchanged.
 	Update struct {
-		// Source is the new URL, with its fragment.
+		// Source is the new URL, including any fragment.
 		Source *string
 		// Headers replaces all headers. The fields that follow change individual headers: they
 		// remove headers, replace headers of the same name, or append headers. Header names must be
@@ -78,10 +77,10 @@ type (
 		RateLimit    *int64
 		RateSchedule string
 		Start        *time.Time
-		// WhileAttached and RetryFor are as in Spec.
+		// WhileAttached and RetryFor replace the Spec fields with the same names.
 		WhileAttached *bool
 		RetryFor      *time.Duration
-		// Group is the new transfer group, CompletionGroup the new completion group; "" for none.
+		// Group and CompletionGroup are the new transfer group and completion group. An empty string means no group.
 		Group, CompletionGroup *string
 	}
 	// Renew supplies the source and destination with fresh credentials from a repeated request; see
@@ -89,7 +88,7 @@ type (
 	Renew struct{ Source, Destination place.End }
 )
 
-// Reports: notifications and responses to effects.
+// Events that represent notifications and responses to effects.
 type (
 	// Recovered reports that the transfer was taken over from another incarnation (one run of a node's process), so
 	// anything after the last write of the record is unknown. If Hold is set, the transfer is paused until it is
@@ -101,9 +100,9 @@ type (
 	}
 	// Granted reports that the transfer was granted a slot.
 	Granted struct{}
-	// Revoked withdraws the slot, for example when the node stops, and requeues the transfer. Unsent is set if the last
-	// Send never started. Withdrawn is set if in-memory content was being published and this can no longer succeed.
-	// Leaving is set if the transfer is moving to another node.
+	// Revoked takes away the transfer's concurrency slot and requeues it, for example when the node stops. Unsent is
+	// set if the last Send never started. Withdrawn is set if an attempt to publish in-memory content was aborted and
+	// can no longer succeed. Leaving is set if the transfer is moving to another node.
 	Revoked struct {
 		Unsent, Withdrawn bool
 		Leaving           EndReason
@@ -125,7 +124,7 @@ type (
 		OpenOnce bool
 		// Offset is the position of the body's first byte. It may be 0 even for a range request.
 		Offset int64
-		// Entire is set if the body is the whole content and is read from a server rather than a store.
+		// Entire is set if the body holds the whole content and comes from a server rather than a local disk or bucket.
 		Entire bool
 		// Ranges reports whether the server supports ranges.
 		Ranges bool
@@ -143,33 +142,34 @@ type (
 	}
 	// SourceChecked is the response to CheckSource. Err is nil if the source's version is unchanged.
 	SourceChecked struct{ Err *errcode.Error }
-	// BodyLost reports that the stored request body changed, so no more requests can be made.
+	// BodyLost reports that the file or object holding the request body has changed, so no more requests can be sent.
 	BodyLost struct {
 		Err *errcode.Error
-		// Repinned holds the current versions of an upload's sources if only their ctime changed and the server cannot
-		// have completed the upload. Otherwise it is nil.
+		// Repinned holds the current versions of an upload's source files if the upload can restart with them, that is,
+		// if only their ctime changed and the server cannot have completed the upload. Otherwise it is nil.
 		Repinned *request.Outgoing
 	}
 	// DestinationExists is the response to CheckDestination if the destination exists.
 	DestinationExists struct{}
-	// KeptExamined is sent instead of any report that the destination exists if [State.ExaminesKept] or
-	// [State.KeepsEqual] is true. It holds the existing file's size in bytes and its digests in the declared
-	// algorithms.
+	// KeptExamined reports the size in bytes and the digests of an existing destination file, so that they can be
+	// checked against the declared values. If [State.ExaminesKept] or [State.KeepsEqual] is true, it is sent instead of
+	// any other event that reports that the destination exists.
 	KeptExamined struct {
 		Size    int64
 		Digests Digested
 		// ETag identifies the version that was hashed.
 		ETag string
 	}
-	// ResultFound reports that the destination has one of [State.ResultTokens].
+	// ResultFound reports that this download already wrote the destination file, as shown by a token in
+	// [State.ResultTokens].
 	ResultFound struct {
 		Size        int64
 		ETag, Token string
 		CRC64       uint64
 		HasCRC64    bool
 	}
-	// Named sets the final name of a transfer with [request.Spec.NameLater]. As is the transfer that the request would
-	// create under that name.
+	// Named sets the final file name of a transfer that was created with [request.Spec.NameLater]. The As field is the
+	// state that the same request would have produced if it had specified that name.
 	Named struct{ As *State }
 	// DestinationFree is the response to CheckDestination if the destination does not exist.
 	DestinationFree struct{}
@@ -188,17 +188,18 @@ type (
 	}
 	// PartGrown reports the stored bytes of an incomplete part.
 	PartGrown struct{ Part parts.Part }
-	// Consumed reports that the reader of a windowed download no longer needs the bytes before Offset. Hashed is the
-	// hash state at that offset.
+	// Consumed reports that the reader of a download with a sliding disk window no longer needs the bytes before
+	// Offset. Hashed is the hash state at that offset.
 	Consumed struct {
 		Offset int64
 		Hashed []byte
 	}
-	// Lingered reports that [State.FirstCheckpointDue] has become true.
+	// Lingered reports that a download has run long enough to need its first checkpoint; see
+	// [State.FirstCheckpointDue].
 	Lingered struct{}
 	// Overran reports that a running download has exceeded its maximum size or time.
 	Overran struct{ Err *errcode.Error }
-	// Copied reports that the following bytes are copied from another transfer.
+	// Copied reports that subsequent data comes from another transfer rather than from the source.
 	Copied struct{}
 	// Ended reports that a stream of unknown length finished, along with its size.
 	Ended struct {
@@ -212,10 +213,11 @@ type (
 		Err    *errcode.Error
 		Active int
 	}
-	// Digested is the response to Digest. Other is the digest in the algorithm of State.Digests that is not SHA-256.
+	// Digested is the response to Digest. Other is the digest in the additional algorithm, if State.Digests includes
+	// one besides SHA-256.
 	Digested struct {
 		SHA256, Other string
-		// CRC64 is set for uploads.
+		// CRC64 is the CRC-64/NVME of the content. It is set only for uploads.
 		CRC64 uint64
 	}
 	// Published is the response to Complete. It holds the CRC-64/NVME of the whole content and the result's ETag.
@@ -226,7 +228,7 @@ type (
 		NoCRC64 bool
 		// Verified is set if the store confirmed a checksum of the content it received.
 		Verified bool
-		// Warning is set if an earlier download left a partial file.
+		// Warning is set to tell the user that an earlier download left a partial file behind.
 		Warning *errcode.Error
 	}
 	// CopyFailed reports that a server-side copy of the content, or of one part, failed.
@@ -241,7 +243,8 @@ type (
 		MaxParts int
 		Err      *errcode.Error
 	}
-	// Yielded is the response to Complete, Send or PrepareMove if a file was written after SubmittedAt.
+	// Yielded is the response to Complete, Send or PrepareMove if a delayed transfer left a file untouched, because the
+	// file was modified after the transfer was submitted at SubmittedAt.
 	Yielded struct {
 		SubmittedAt time.Time
 		Err         *errcode.Error
@@ -250,8 +253,8 @@ type (
 	Woken struct{}
 	// Announced is the response to Announce.
 	Announced struct{}
-	// MustWait pauses the transfer until a given time or, if the time is not known, until MayRun.
-	// Reason is shown to users.
+	// MustWait pauses the transfer until the given time or, if the time is unknown, until a MayRun event. Reason is
+	// shown to users.
 	MustWait struct {
 		Pause  PauseReason
 		Until  time.Time
@@ -259,7 +262,8 @@ type (
 	}
 	// MayRun lifts the pause started by MustWait.
 	MayRun struct{}
-	// HostAway is sent instead of Granted if other transfers have found the host unreachable for [errcode.LaterPause].
+	// HostAway is sent instead of Granted if other transfers have been unable to reach the same host for at least
+	// [errcode.LaterPause].
 	HostAway struct{ Err *errcode.Error }
 	// Flowing reports that a running attempt is transferring data, even if none is confirmed yet.
 	Flowing struct{}
@@ -313,10 +317,10 @@ type (
 	// SendFailed reports that an upload request failed.
 	SendFailed struct {
 		Err *errcode.Error
-		// Unknown is set if the server may have executed the request, Lost if the session no longer exists, and Sent if
-		// content was sent.
+		// Unknown is set if the server may have executed the request despite the error. Lost is set if the upload
+		// session no longer exists. Sent is set if any content was sent.
 		Unknown, Lost, Sent bool
-		// Response is the response, if there was one, as in Answered.
+		// Response is the server's response, if any. Body and BodySize are as in Answered.
 		Response content.Response
 		Body     []byte
 		BodySize int64

@@ -7,30 +7,31 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// When a fatal error or running out of memory crashes a node, the responsible transfer is unknown, and it would crash
-// the next node too. All interrupted transfers therefore become suspects. A suspect runs in isolation from other
-// suspects, which is called a trial. A transfer is quarantined only if nodes die during its own trials.
+// When a node crashes from a fatal error or runs out of memory, there is no way to tell which transfer caused it, and
+// that transfer would crash the next node too. All interrupted transfers are therefore treated as suspects. Suspects
+// run one at a time, and each such run is called a trial. A transfer is quarantined only if nodes crash during its
+// trials.
 
 const (
 	// suspectAfter is the number of node crashes after which a transfer runs only in isolation.
 	suspectAfter = 3
-	// TrialTime is how long a node must survive while running a suspect. After that time the
-	// transfer is cleared of suspicion, even if it has made no progress.
+	// TrialTime is how long a transfer that is suspected of crashing nodes must run without a crash before it is no
+	// longer suspected. It need not make progress in that time.
 	TrialTime = 10 * time.Second
 )
 
-// trialDelays lists, for each trial, how long the node must run without the transfer before the
-// trial starts. The last delay is longer than TrialTime, so that a node that is killed at any fixed
-// interval does not quarantine the transfer: the node either survives the first trial or never
-// starts the last one.
+// trialDelays lists how long a node must run without a suspect transfer before it starts each isolated run (trial) of
+// that transfer. The last delay is longer than TrialTime, so that killing a node at a fixed interval cannot get a
+// transfer quarantined: the node either survives the first trial or never starts the last one.
 var trialDelays = [...]time.Duration{0, 3 * time.Second, 12 * time.Second}
 
 // Suspicion tracks the evidence that a transfer crashes the nodes that run it.
 type Suspicion struct {
-	// Deaths counts the consecutive owners that died while the transfer made no progress. Once it
-	// reaches suspectAfter, only deaths during a trial count.
+	// Deaths is the number of consecutive node crashes during which the transfer made no progress. Once it reaches
+	// suspectAfter, only crashes that occur while the transfer runs in isolation count.
 	Deaths int `record:"deaths"`
-	// Bytes is the highest number of bytes transferred at the time an owner died. Exceeding it counts as progress.
+	// Bytes is the furthest that the transfer had gotten, in bytes, when any of the crashes occurred. Only getting
+	// further counts as progress.
 	Bytes int64 `record:"bytes"`
 	// OnTrial is set while the transfer runs in isolation, with no other suspect running on its node.
 	OnTrial bool `record:"on_trial"`
@@ -47,8 +48,9 @@ type (
 func (Quarantine) event() {}
 func (Survived) event()   {}
 
-// NextTrial reports whether the transfer is a suspect that must run in isolation, and how long the node must run before
-// that trial starts. The Granted event then starts the trial, which lasts while Suspicion.OnTrial is set.
+// NextTrial reports whether the transfer is suspected of causing crashes and must run in isolation, and how long the
+// node must wait before starting that run. The isolated run starts with the next Granted event and lasts while
+// Suspicion.OnTrial is set.
 func (s *State) NextTrial() (delay time.Duration, needed bool) {
 	n := s.Suspicion.Deaths - suspectAfter
 	if n < 0 || n >= len(trialDelays) || s.Suspicion.OnTrial || !s.acceptsSlot() {
@@ -95,26 +97,26 @@ func (m *machine) handleAndTrackCrashes(ev Event) *errcode.Error {
 	return err
 }
 
-// countDeath counts the previous owner's crash if the transfer may have caused it. The count is saved by the write that
-// claims the record.
+// countDeath increments the crash count if the transfer may have caused its previous node to crash. The count is
+// persisted when this node takes ownership of the transfer.
 func (m *machine) countDeath(died bool) {
 	s := &m.Suspicion
-	// The start of an attempt is not recorded, so a queued transfer may have been running.
+	// Count queued transfers too. The start of an attempt is not persisted, so they may have been running.
 	if died && (m.active() || m.Phase == PhaseQueued) && (s.Deaths < suspectAfter || s.OnTrial) {
 		s.Deaths++
 		s.Bytes = max(s.Bytes, m.transferredBytes())
 	}
 	s.OnTrial = false
 	if died && m.Phase == PhaseFailed && m.Err != nil && m.Err.Code == errcode.Quarantined {
-		// Skip the cleanup. It may crash nodes as the transfer did, which is worse than leaving
-		// data behind.
+		// The node died while this transfer was already quarantined, so skip the transfer's cleanup. It could crash
+		// nodes just as the transfer did, which would be worse than leaving data behind.
 		m.Garbage = nil
 		m.MaybeBegun = false
 	}
 }
 
-// clearSuspicion resets the count. It writes the record only if the next death would make or keep
-// the transfer a suspect.
+// clearSuspicion resets the crash count. To avoid needless writes, it saves the state only if the old count is so high
+// that one more crash would make the transfer a suspect.
 func (m *machine) clearSuspicion() {
 	urgent := m.Suspicion.Deaths+1 >= suspectAfter
 	m.Suspicion.Deaths = 0
@@ -124,9 +126,9 @@ func (m *machine) clearSuspicion() {
 	}
 }
 
-// convict quarantines a transfer that failed all its trials. It runs when the transfer gets a slot, not when a new
-// owner claims the record. A command that starts the node therefore reports the failure, instead of finding a failed
-// transfer and retrying it.
+// convict quarantines a transfer that crashed its node every time it ran in isolation. It is called when the transfer
+// is about to run, rather than when a node takes it over, so that a command that starts the node reports the failure
+// instead of finding a failed transfer and retrying it.
 func (m *machine) convict() {
 	if !m.active() {
 		m.do(Release{})
@@ -140,9 +142,9 @@ func (m *machine) quarantine(err *errcode.Error) {
 	if m.Phase.Terminal() {
 		return
 	}
-	// A download may have created an unpublished object that is not recorded.
+	// A download may have created a partial object without saving its ID, so arrange to search for one.
 	m.MaybeBegun = m.MaybeBegun || (!m.uploads() && m.Gen.Upload == (UploadRef{}))
-	// If a user retries the transfer, it starts again with its first trial.
+	// Cap the crash count, so that a transfer that the user retries gets a full series of isolated runs again.
 	m.Suspicion.Deaths = min(m.Suspicion.Deaths, suspectAfter)
 	m.Suspicion.OnTrial = false
 	m.end(PhaseFailed, err)

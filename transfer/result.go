@@ -9,9 +9,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// FindResult marks a new transfer as completed, because its result already exists at the
-// destination although no record describes it. The arguments response and validator describe the
-// source; they are empty if the source was not queried. No notifications are sent.
+// FindResult marks a new transfer as completed because the destination is already up to date, even though no earlier
+// transfer is on record. response and validator describe the source, and are empty if it was not queried. No
+// notifications are sent.
 func (s *State) FindResult(there current.Destination, response content.Response, validator content.Validator) {
 	s.Phase = PhaseCompleted
 	s.Queued = time.Time{}
@@ -31,8 +31,8 @@ func (s *State) FindResult(there current.Destination, response content.Response,
 // [State.KeepsEqual] and [request.Spec.ComparesExisting].
 func (s *State) ExpectResult(there current.Destination) { s.Gen.Stored = there.ETag }
 
-// Remembered is like [State.Result] but returns nil unless the transfer completed and can be compared with its source.
-// A download that kept an existing destination without querying the source cannot be compared.
+// Remembered is like [State.Result], but returns nil unless the transfer completed and its result can be compared with
+// the source. That is not possible for a download that kept an existing file without querying the source.
 func (s *State) Remembered() *current.Remembered {
 	unasked := s.Spec.Direction != request.Upload && s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty())
 	if s.Phase != PhaseCompleted || unasked {

@@ -28,8 +28,8 @@ func (s *State) MayWriteFile() bool {
 	return s.Spec.Destination.Scheme().ServesFiles() || puts || protocol == outgoing.ProtocolAuto
 }
 
-// StrictnessFor returns the strictness for checking whether spec, a repeat of the completed upload s, is already up to
-// date.
+// StrictnessFor returns how strictly to check whether the completed upload s is still up to date when it is requested
+// again as spec.
 func (s *State) StrictnessFor(spec *request.Spec) current.Strictness {
 	replaces := spec.Replaces() || spec.Destination.Scheme().TakesHTTPOptions()
 	switch {
@@ -55,8 +55,8 @@ func (s *State) rememberedUpload() *current.Remembered {
 	return r
 }
 
-// PinnedSource describes the stored sources of an upload by their recorded versions. The files of a form
-// count as one source, whose tag consists of their tags.
+// PinnedSource describes an upload's source using the versions recorded in spec. The files of a form are treated as a
+// single source whose ETag combines their ETags.
 func PinnedSource(spec *request.Spec) current.Source {
 	source := current.Source{Size: spec.ContentSize()}
 	var tags []string
@@ -80,9 +80,9 @@ func PinnedSource(spec *request.Spec) current.Source {
 	return source
 }
 
-// SendsOtherVersion reports whether an unfinished upload's stored sources have different versions in now, a spec with
-// the same sources. If the request may already have been executed, only a different size or modification time counts,
-// because chmod alone changes a file's ETag.
+// SendsOtherVersion reports whether an unfinished upload's source files have changed. now is a spec with the same
+// sources at their current versions. If the upload may already have reached the server, only size and modification time
+// are compared, because a chmod alone changes a file's ETag.
 func (s *State) SendsOtherVersion(now *request.Spec) bool {
 	ignoresTags := s.Phase == PhaseFailed && s.Err != nil && s.Err.Code == errcode.MaybeDuplicate
 	return !slices.EqualFunc(s.Spec.Content(), now.Content(), func(a, b request.Segment) bool {

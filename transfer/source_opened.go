@@ -7,15 +7,16 @@ import (
 	"godwit/transfer/place"
 )
 
-// SourceOpened reports whether the transfer may have opened its source.
+// SourceOpened reports whether the transfer may have opened its source. This matters for sources that can be read only
+// once, such as files on a server that deletes them on read.
 func (s *State) SourceOpened() bool {
 	source := place.RedactLocation(s.Spec.Source.URL())
 	opened := func(a Attempt) bool { return a.URL == source && s.Spec.Source.Scheme().MayHaveOpened(a.Err) }
 	return s.HighWater > 0 || s.Done() > 0 || slices.ContainsFunc(s.History, opened)
 }
 
-// explainLoss adds an explanation to err if the input was lost or a file on a file server disappeared after an earlier
-// attempt. It returns other errors unchanged.
+// explainLoss adds context to an error that reports that piped input was lost, or that a file disappeared from a file
+// server after an earlier attempt opened it. It returns other errors unchanged.
 func (s *State) explainLoss(err *errcode.Error) *errcode.Error {
 	if err.Code == errcode.InputLost && s.Err != nil && s.Err.Code != errcode.InputLost {
 		return errcode.Errorf(err.Code, "%s (previous attempt: %s)", err.Message, errcode.WithoutAdvice(s.Err.Message))

@@ -11,8 +11,8 @@ import (
 // wantsSHA256 reports whether the digest must be computed before publishing.
 func (s *State) wantsSHA256() bool { return s.Spec.WantSHA256 || s.Spec.HasChecksum() }
 
-// Digests returns the algorithms to compute: SHA-256 if it is requested, and the algorithm of the
-// declared checksum or, without one, of the server's checksum.
+// Digests returns the names of the digest algorithms to compute: SHA-256 if it was requested, plus the algorithm of the
+// declared checksum or, if none is declared, of the server's checksum.
 func (s *State) Digests() []string {
 	var names []string
 	if s.wantsSHA256() {
@@ -28,12 +28,13 @@ func (s *State) Digests() []string {
 	return names
 }
 
-// HashesOnTheFly reports whether digests must be computed while bytes arrive, in one connection,
-// because the object cannot be read before it is published.
+// HashesOnTheFly reports whether digests must be computed during the download, using a single connection, because the
+// destination cannot be read back before it is published.
 func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Digests()) > 0 }
 
-// comparable reports whether the content should be checked against the server's digest. A digest from a hub is always
-// checked. Any other digest is checked only if that does not reduce the number of connections.
+// comparable reports whether the content should be checked against the digest that the server sent. A digest from a
+// repository host such as Hugging Face is always checked. Others are checked only if that does not force the download
+// to use fewer connections.
 func (m *machine) comparable(sum content.Checksum) bool {
 	single := !m.Gen.Resumable || m.Gen.Plan.Count() == 1 || m.wantsSHA256() || m.Traits.InOrder
 	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || m.Server().Scheme().Hashes
@@ -72,7 +73,7 @@ func (s *State) compareServer(found content.Checksum) *errcode.Error {
 		found.Algorithm, want.Digits, found.Digits, s.outcome())
 }
 
-// outcome describes the consequence of a wrong digest.
+// outcome returns text for a checksum error that tells the user what happened to the data.
 func (s *State) outcome() string {
 	switch {
 	case s.Spec.Direction == request.Upload:
@@ -83,9 +84,8 @@ func (s *State) outcome() string {
 	return "nothing was written to the destination"
 }
 
-// ExpectedCRC64 returns the CRC-64/NVME that the bytes sent by a copy must have, if it is known.
-// The value was either computed when the declared digest was verified, or reported by the source's
-// server.
+// ExpectedCRC64 returns the expected CRC-64/NVME of the data sent in a server-to-server copy, if known. It was either
+// computed while verifying the declared digest or reported by the source server.
 func (s *State) ExpectedCRC64() (sum content.Checksum, known bool) {
 	if s.HasCRC64 && (s.Spec.HasChecksum() || s.Gen.ServerChecksum.Algorithm != content.CRC64) {
 		return content.CRC64Checksum(s.CRC64), true

@@ -14,7 +14,8 @@ const (
 	tickInterval = time.Second
 	// checkpointInterval is the minimum interval between progress checkpoints.
 	checkpointInterval = 10 * time.Second
-	// With --outbox, a crash makes the recipient get all files since the last checkpoint twice, so checkpoint more often.
+	// With --outbox, all files copied since the last checkpoint are delivered again after a crash, so checkpoint more
+	// often.
 	outboxCheckpointInterval = 2 * time.Second
 	// orphanAfter is how long a batch waits without requests before checking whether its parent sync still needs it.
 	// orphanRecheck is the interval between further checks while the batch is idle.
@@ -328,7 +329,8 @@ func (m *machine) onProblem(err *errcode.Error) {
 // onLeaving handles a node shutdown or handoff.
 func (m *machine) onLeaving() {
 	m.leaving = true
-	// The current step may be waiting for transfers that have already stopped, so do not wait for it. The next node repeats it.
+	// Do not wait for the current step, which may be blocked on transfers that have already stopped. The node that
+	// takes over will repeat it.
 	if m.step != noStep {
 		m.release()
 	}
@@ -360,7 +362,8 @@ func (m *machine) writeResult() {
 		m.problem.err = nil
 	}
 	write := WriteResult{Discard: m.leftovers(), Entries: m.entries}
-	// After a crash, a transfer may still be running even though its file is marked as finished, so pause them all.
+	// Pause every transfer of the batch, not just those of unfinished files. After a crash, a transfer may still be
+	// running even though its file is marked as finished.
 	if m.Canceled || m.problem.err != nil || m.interrupted {
 		write.Pause = slices.Clone(m.Transfers)
 	}
@@ -379,7 +382,8 @@ func (m *machine) onResultWritten(ev ResultWritten) {
 
 // end marks the batch as finished.
 func (m *machine) end(result plan.PageRef, err *errcode.Error) {
-	// Deletion may have interrupted the batch, so the result may be incomplete.
+	// Do not record a result for a batch that is being deleted. The deletion may have interrupted its work, leaving the
+	// result incomplete.
 	if m.deleting {
 		return
 	}

@@ -6,11 +6,12 @@ import (
 	"godwit/syncs/plan"
 )
 
-// Effect is an output of Apply: an action that the caller must start, in order. All effects after a Persist, including
-// those from later events, wait until the record is written. They are dropped if another owner wrote the record.
+// Effect is an action that Apply asks the caller to perform. Effects must be started in order. All effects after a
+// Persist, including those from later events, wait until the record is written, and are dropped if another node has
+// written the record instead.
 type Effect interface{ effect() }
 
-// Effects on the record and the sync.
+// Effects that update the batch's record or communicate with its parent sync.
 type (
 	// Persist writes the current state's Record.
 	Persist struct{}
@@ -26,9 +27,9 @@ type (
 	Release struct{}
 )
 
-// Steps. They run one at a time, and never while files are being copied.
+// Effects that need the batch to themselves. They run one at a time, and never while files are being copied.
 type (
-	// ReadPlan reads the page Record.Plan. The response is PlanRead.
+	// ReadPlan loads the plan page that Record.Plan refers to. The response is PlanRead.
 	ReadPlan struct{}
 	// PauseTransfers pauses the transfers that exist and can be paused. The response is TransfersPaused.
 	PauseTransfers struct{ IDs []string }
@@ -52,8 +53,8 @@ type (
 
 // Effects on files.
 type (
-	// RequestSlot requests a slot for copying small files. Started is true if the batch has run before. Size is the
-	// total size of the files, in bytes. The response is SlotGranted.
+	// RequestSlot asks the node's scheduler for permission to copy small files. Started is true if the batch has run
+	// before. Size is the total size of the files, in bytes. The response is SlotGranted.
 	RequestSlot struct {
 		Started   bool
 		Size      int64
@@ -61,9 +62,9 @@ type (
 	}
 	// ReleaseSlot releases the slot or cancels the pending slot request.
 	ReleaseSlot struct{}
-	// CopySmall executes entries. Indexes holds their positions in the page. Interrupted is true if an earlier attempt
-	// may have written some of them. The responses are SmallDone or LargeFound for each processed entry, followed by
-	// SmallEnded.
+	// CopySmall executes the given small-file entries. Indexes holds their positions in the page. Interrupted is true
+	// if an earlier attempt may have written some of them. The responses are SmallDone or LargeFound for each processed
+	// entry, followed by SmallEnded.
 	CopySmall struct {
 		Entries     []plan.Entry
 		Indexes     []int
@@ -71,9 +72,10 @@ type (
 	}
 	// StopSmall cancels the running CopySmall.
 	StopSmall struct{}
-	// ReportProgress reports to the slot scheduler that the host is responding and how much is left: Files small files,
-	// and Remaining of Size bytes. Left is the estimated time remaining, and Estimated is true if it is based on
-	// finished files. If Movable is set, the batch may continue on another node, which would read Unsaved bytes again.
+	// ReportProgress tells the node's scheduler that the host is responding and how much work is left. Files is the
+	// number of small files left, and Remaining is the number of bytes left out of Size. Left is the estimated time
+	// remaining, and Estimated is true if it is based on finished files. If Movable is set, the batch may migrate to
+	// another node, at the cost of rereading Unsaved bytes.
 	ReportProgress struct {
 		Files              int64
 		Size, Remaining    int64

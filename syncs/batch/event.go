@@ -15,7 +15,7 @@ type Context struct {
 	Now time.Time
 	// Random is uniform in [0,1), for jitter.
 	Random float64
-	// Read is the number of bytes that the last CopySmall has read so far.
+	// Read is the number of bytes read so far by the most recent CopySmall.
 	Read int64
 }
 
@@ -36,13 +36,14 @@ type (
 
 // Notifications and responses to effects.
 type (
-	// Recovered reports that the record was loaded. If Held is set, the batch and its transfers wait for a Create.
+	// Recovered reports that the batch was loaded from its record. If Held is set, the batch and its transfers stay
+	// suspended until the next Create request.
 	Recovered struct {
 		Record Record
 		Held   bool
 	}
-	// Tick is the timer event requested by WakeAt. Restriction is the reason the node's network links or resources
-	// currently block small files, or "".
+	// Tick is the timer event requested by WakeAt. Restriction explains why the node's network links or resources
+	// currently prevent copying small files, or is "".
 	Tick struct{ Restriction string }
 	// PlanRead is the response to ReadPlan. Restriction is as in Tick.
 	PlanRead struct {
@@ -52,7 +53,7 @@ type (
 	}
 	// SlotGranted is the response to RequestSlot.
 	SlotGranted struct{}
-	// Preempted reports that another job needs the slot.
+	// Preempted reports that the batch must give up its scheduler slot to another job.
 	Preempted struct{}
 	// Leaving reports that the node is stopping or the batch is moving to another node. The batch responds with
 	// Release.
@@ -62,14 +63,15 @@ type (
 		Index int
 		Entry plan.Entry
 	}
-	// LargeFound reports that a CopySmall entry needs its own transfer.
+	// LargeFound reports that a file passed to CopySmall must be copied by a separate transfer instead.
 	LargeFound struct {
 		Index int
 		Entry plan.Entry
 	}
 	// SmallRetrying reports that some CopySmall entries are waiting to be retried.
 	SmallRetrying struct{ Reason string }
-	// SmallEnded is the last response to CopySmall. Err affects the whole run.
+	// SmallEnded is the last response to CopySmall. Err, if set, is an error that affects the whole run rather than a
+	// single file.
 	SmallEnded struct {
 		Stopped bool
 		Err     *errcode.Error
@@ -81,7 +83,7 @@ type (
 		Reason string
 		// Failing is true if the transfer has made no progress since its last error.
 		Failing bool
-		// Delayed is the Delayed flag of the transfer's submission.
+		// Delayed is true if the transfer has been delayed since it was submitted.
 		Delayed bool
 	}
 	// LargeEnded is the last response to CopyLarge. Entry is still pending if the copy was stopped or Err is set. Err

@@ -12,7 +12,7 @@ import (
 type largeFile struct {
 	transfer string
 	// begun is true if this batch may have started the transfer. If so, a transfer that completed after the batch was
-	// created belongs to this batch.
+	// created is assumed to be the one it started.
 	begun bool
 	// running is true while a CopyLarge is in progress. stopping is true once it was told to stop.
 	running, stopping bool
@@ -27,7 +27,8 @@ type largeFile struct {
 func (m *machine) onLargeFound(ev LargeFound) {
 	m.replace(ev.Index, ev.Entry)
 	id := syncid.Variant(m.Spec.Name, ev.Entry.Path, ev.Entry.Variant)
-	// Records from earlier releases contain the first variant of the id, regardless of the plan.
+	// Earlier releases always recorded the first variant of the transfer ID, whichever one the plan specified, so
+	// accept any variant.
 	if i := slices.IndexFunc(m.Transfers, func(recorded string) bool { return syncid.SameFile(recorded, id) }); i >= 0 {
 		m.large[ev.Index] = &largeFile{transfer: m.Transfers[i], begun: true}
 		return

@@ -10,9 +10,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxFileWait is the maximum delay before individual files are retried, within the default number of retries. It is
-// short because a file that always fails delays its batch, and thus the run, by all these waits, and again when the run
-// retries failed files.
+// maxFileWait is the maximum delay before individual files are retried, for the default number of retries. It is short
+// because a file that always fails holds up its batch, and thus the run, for the sum of these delays, and does so again
+// when the run retries failed files.
 const maxFileWait = time.Second
 
 // FileBackoff returns the delay before small files are retried when their servers are available.
@@ -24,9 +24,9 @@ func FileBackoff(failures int, random float64) time.Duration {
 	return min(errcode.Backoff(failures, random), limit)
 }
 
-// Concurrency returns how many entries to copy at a time, at most limit. Given a rate in bytes per second, it returns
-// the number of files that the rate allows in two seconds. More would be no faster and would hold connections that
-// other jobs need.
+// Concurrency returns how many files to copy at a time, up to limit. Under a rate limit, in bytes per second, it
+// returns the number of files that can be copied in two seconds. More would be no faster and would hold connections
+// that other jobs need.
 func Concurrency(entries []plan.Entry, rate int64, limit int) int {
 	var files, bytes int64
 	for i := range entries {
@@ -54,11 +54,13 @@ func (s *State) MaxConnections() int {
 	return Concurrency(entries, t.RateLimit, most)
 }
 
-// attempt is one attempt to execute the entries that need no transfer. It uses one slot of the node.
+// attempt is a single attempt to process a batch's small files, which need no separate transfer. It occupies one of the
+// node's scheduler slots.
 type attempt struct {
 	phase attemptPhase
 	began time.Time
-	// files counts the finished entries, and bytes is their share of [Context.Read].
+	// files is the number of entries that this attempt has finished. bytes is the part of [Context.Read] that was read
+	// for those entries.
 	files, bytes int64
 	// retrying is the reason files are waiting for a retry, or "".
 	retrying string
@@ -86,7 +88,7 @@ func (a *attempt) inFlight(read int64) int64 {
 // restricted reports whether small files remain but cannot be copied right now.
 func (s *State) restricted() bool { return s.restriction != "" && s.remainingSmall() > 0 }
 
-// advanceSmall requests a slot if small files remain and no restriction applies.
+// advanceSmall requests a scheduler slot if small files remain and nothing prevents copying them.
 func (m *machine) advanceSmall() {
 	switch {
 	case m.restricted():
@@ -203,9 +205,9 @@ func (s *State) smallBytes() (bytes int64) {
 	return bytes
 }
 
-// movable reports whether the small files may be interrupted just to move the batch to a faster node. They may not if
-// the batch removes files, must not deliver a file twice, or reads from an SFTP or FTP server, which may delete files
-// on read.
+// movable reports whether copying small files may be interrupted just to migrate the batch to a faster node. It returns
+// false if the batch removes files, must not deliver a file twice, or reads from an SFTP or FTP server, which may
+// delete files on read.
 func (s *State) movable() bool {
 	return !s.Deletes && !s.Spec.DeliversOnce() && !s.Spec.Template.Source.Scheme().ReadsUnchecked()
 }

@@ -13,7 +13,7 @@ type Record struct {
 	// Spec holds the sync's settings, including secrets. Sealed is its encrypted, stored form.
 	Spec   *plan.Spec
 	Sealed []byte
-	// Run is the number of the sync's run, and Plan is the page to execute.
+	// Run is the number of the sync run that the batch belongs to, and Plan refers to the page of entries to execute.
 	Run  int64
 	Plan plan.PageRef
 	// Deletes is true if the batch executes the page's deletions instead of its other actions.
@@ -25,8 +25,8 @@ type Record struct {
 	Finished []plan.Entry
 	// Transfers lists the ids of the transfers that the batch may have created.
 	Transfers []string
-	// Result is the page with the outcomes, or nil until the batch finishes. Err explains why that page has pending
-	// entries, unless the batch was canceled.
+	// Result refers to the stored outcomes, and is nil until the batch finishes. If some entries are still pending and
+	// the batch was not canceled, Err explains why.
 	Result *plan.PageRef
 	Err    *errcode.Error
 }
@@ -34,14 +34,15 @@ type Record struct {
 // State is the state of a batch. The zero value is a batch that does not exist.
 type State struct {
 	Record
-	// entries is nil before the plan is read and after the batch finishes. counts covers the whole page.
+	// entries is nil before the plan is read and after the batch finishes. counts holds the totals for all of the
+	// batch's entries.
 	entries []plan.Entry
 	counts  plan.Counts
 	// interrupted is true if an attempt may have left temporary or unrecorded files.
 	interrupted bool
 	// held is true if an earlier process left the batch unfinished and no command has resumed it.
 	held bool
-	// parked is true once the transfers are paused.
+	// parked is true once a stopped batch has finished pausing its transfers.
 	parked   bool
 	deleting bool
 	// leaving is true if the node is stopping or the batch is migrating. No new operations are started.
@@ -67,7 +68,7 @@ const (
 	readingPlan
 	pausingTransfers
 	writingResult
-	// removing lasts until the batch is deleted and cannot be interrupted.
+	// removing is the step that deletes the batch. It cannot be interrupted.
 	removing
 )
 
@@ -84,7 +85,7 @@ type problem struct {
 // checkpoint describes the last write of the record.
 type checkpoint struct {
 	time time.Time
-	// finished is the length of Record.Finished at that time.
+	// finished is the length of Record.Finished when the record was last written.
 	finished int
 }
 
@@ -116,8 +117,8 @@ func (s *State) remaining() int64 {
 // remainingSmall returns how many of the remaining entries have no transfer.
 func (s *State) remainingSmall() int64 { return s.remaining() - int64(len(s.large)) }
 
-// Idle reports whether the batch needs no events before the next request, or before until if that
-// is not zero. An idle batch may be dropped from memory and recovered from its record.
+// Idle reports whether the batch has nothing to do until the next request arrives or, if until is not zero, until that
+// time. An idle batch may be evicted from memory and later reloaded from its record.
 func (s *State) Idle(now time.Time) (idle bool, until time.Time) {
 	if !s.Exists() {
 		return true, time.Time{}
@@ -138,7 +139,7 @@ type Status struct {
 	Paused bool
 	// Failing is true if a copy attempt failed and the file is waiting for a retry.
 	Failing bool
-	// Delayed is the Delayed flag of the batch's submission.
+	// Delayed is true if the batch has been delayed since it was submitted.
 	Delayed bool
 	// Result is nil until the batch finishes. Err is the error that ended the batch, or the error it is waiting to
 	// retry.
@@ -160,8 +161,8 @@ func (s *State) current() string {
 	return ""
 }
 
-// Status returns the status of a batch that exists. The argument read is [Context.Read]. At most sent bytes of the
-// pending small files count as in flight.
+// Status returns the status of the batch, which must exist. The read parameter is the value of [Context.Read], and sent
+// limits how many bytes of the pending small files are reported as in flight.
 func (s *State) Status(read, sent int64) Status {
 	if s.ended() {
 		return Status{Counts: s.counts, Delayed: s.Spec.Submission.Delayed, Result: s.Result, Err: s.Err}

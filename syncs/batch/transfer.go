@@ -13,7 +13,8 @@ import (
 
 // This file interprets the state of a large file's transfer.
 
-// CheckResult returns an error if a transfer that finished without failing does not count as a copy of the listed file.
+// CheckResult checks a transfer that ended without failing. It returns an error if the transfer was canceled or may
+// have saved something other than the listed file.
 func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 	switch {
 	case end.Phase == transfer.PhaseCanceled:
@@ -25,8 +26,8 @@ func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 	return nil
 }
 
-// mayBeWrongFile reports whether a transfer warns that it may not have saved the listed file: either the end of the
-// content is unconfirmed, or the record is from version 0.6.0, which saved a web page instead.
+// mayBeWrongFile reports whether a transfer's warning suggests that it did not save the listed file. Either the content
+// may be truncated, or the record is from version 0.6.0, which could save a web page in place of the file.
 func mayBeWrongFile(end *transfer.State, listed *content.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:
@@ -77,8 +78,9 @@ func Outage(s *transfer.State) *errcode.Error {
 	return nil
 }
 
-// MayBeInternal reports whether an error from a transfer request may be a state store or node outage. Errors that
-// reject a new transfer because of its source or destination are excluded: they name a field or the source.
+// MayBeInternal reports whether an error from a transfer request may be caused by a state store or node outage. It
+// returns false for errors that reject a new transfer's source or destination, which are recognized by naming a field
+// or the source.
 func MayBeInternal(err *errcode.Error) bool {
 	switch err.Code {
 	case errcode.StoreUnavailable, errcode.ShuttingDown, errcode.NotOwner, errcode.NodeUnreachable, errcode.Overloaded:

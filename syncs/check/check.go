@@ -219,7 +219,7 @@ func (c *checker) judgeAll(ctx context.Context, entries []plan.Entry, found []Fi
 	return err
 }
 
-// atEnd prefixes an error with the side that it came from, source or destination.
+// atEnd annotates an error to show whether it came from the source or the destination.
 func atEnd(destination bool, err error) *errcode.Error {
 	e := *backend.AsError(err)
 	if destination {

@@ -50,7 +50,7 @@ func (c *checker) judge(ctx context.Context, it *filework.Item, e *plan.Entry) (
 	})
 }
 
-// compareContent compares two files whose versions are not enough to decide equality.
+// compareContent compares two files whose metadata is not enough to decide whether they are equal.
 func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *filetree.Expected) (plan.ComparisonResult, error) {
 	openSource := func(ctx context.Context) (*filetree.File, error) { return open(ctx, it, file) }
 	openCopy := func(ctx context.Context) (*filetree.File, error) {
@@ -75,7 +75,7 @@ func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *f
 	case equality != evidence.EqualByTime:
 		return plan.Different, nil
 	}
-	// Matching times mean nothing if a file is unreadable.
+	// Matching modification times are not enough to report a match if either file is unreadable.
 	for _, tree := range []*filetree.Tree{c.source, c.destination} {
 		if err := checkReadable(ctx, tree, file.Path, file.Version.Size); err != nil {
 			return plan.Undecided, atEnd(tree == c.destination, err)
@@ -115,8 +115,8 @@ func open(ctx context.Context, it *filework.Item, file *filetree.Expected) (*fil
 	return it.Hold(f)
 }
 
-// refine returns the exact version of a listed file. If listed is nil, it looks for a file that the
-// listing may have omitted.
+// refine returns precise metadata for a listed file. If listed is nil, it checks for a file that the listing may have
+// omitted.
 func refine(ctx context.Context, tree *filetree.Tree, path string, listed *content.Version) (*content.Version, error) {
 	rules := plan.Rules{DestinationScheme: tree.Scheme}
 	switch {

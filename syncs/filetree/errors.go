@@ -17,7 +17,7 @@ func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || Concerns
 // IsRefused reports whether an error is permanent and affects only one file.
 func IsRefused(err error) bool { return !StopsRun(backend.AsError(err)) }
 
-// ConcernsAll reports whether every other file would fail in the same way.
+// ConcernsAll reports whether an error would make every other file fail in the same way.
 func ConcernsAll(e *errcode.Error) bool {
 	switch e.Code {
 	case errcode.StoreFull, errcode.Login, errcode.ProxyAuth, errcode.HostKey, errcode.SSHAlgorithm, errcode.Network, errcode.TLSVerify, errcode.Egress, errcode.DNS,

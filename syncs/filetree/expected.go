@@ -12,7 +12,8 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// Expected describes a file requested from a source, to distinguish it from anything a web server may send instead.
+// Expected describes the file that was requested from a source. It is used to detect when a web server sends something
+// else instead.
 type Expected struct {
 	From, To *Tree
 	Path     string
@@ -24,8 +25,9 @@ type Expected struct {
 	Replaced *content.Version
 }
 
-// KnownSize returns the file's [backend.Request.KnownSize]. If the listing has no size, it uses the size of the
-// existing copy, which shows that the file was mirrored as stored.
+// KnownSize returns the size that the file is expected to have; see [backend.Request.KnownSize]. If the listing has no
+// size, it uses the size of the existing copy. A compressed response of that size shows that the file was previously
+// copied without being decompressed.
 func (e *Expected) KnownSize() int64 {
 	if e.Version.Size < 0 && e.Replaced != nil {
 		return e.Replaced.Size
@@ -65,7 +67,8 @@ func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error
 	return err
 }
 
-// previous describes the file that a copy would replace.
+// previous reads the destination file that the copy would replace, to help decide whether the source sent a web page
+// instead of the real file.
 func (e *Expected) previous(ctx context.Context) (webpage.Previous, error) {
 	if e.Replaced == nil || e.Replaced.Kind != content.Regular {
 		return webpage.Previous{}, nil
@@ -77,8 +80,8 @@ func (e *Expected) previous(ctx context.Context) (webpage.Previous, error) {
 	return previous, nil
 }
 
-// checkSize rejects a web server response whose version matches the listed file but whose size differs. A file that
-// merely changed after the listing has a different time or ETag and is accepted.
+// checkSize rejects a web server response that has the listed time or ETag but a different size. A file that merely
+// changed after it was listed has a different time or ETag, and is accepted.
 func (e *Expected) checkSize(f *File) error {
 	listed := e.Version
 	got := &f.Version

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// HiddenIn returns a function that reports whether a path below a folder belongs to the node. The
-// result may be nil.
+// HiddenIn returns a function that reports whether a path in a folder is one of the node's internal files, which must
+// not be listed. The function may be nil.
 func HiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(path string) bool {
 	var hidden func(path string) bool
 	if backends.Hidden != nil {
@@ -19,8 +19,8 @@ func HiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(
 	if !followLinks || backends.Rules == nil {
 		return hidden
 	}
-	// When symlinks are followed, any path may lead to the node's own files. A symlink that the access rules deny is
-	// still listed, as a symlink, so that a run does not skip it silently.
+	// When symlinks are followed, any path may lead to the node's internal files. A symlink whose target is denied by
+	// the access rules is still listed, as a symlink, so that a run does not skip it silently.
 	refused := RefusedIn(backends, folder)
 	return func(path string) bool {
 		return (hidden != nil && hidden(path)) || (refused(path) && !isLink(place.BelowURL(folder, path)))
@@ -44,8 +44,8 @@ func isLink(url string) bool {
 	return err == nil
 }
 
-// HiddenPart returns the shortest prefix of path that belongs to the node itself, with a trailing slash, or "" if there
-// is none.
+// HiddenPart returns the shortest prefix of path that is internal to the node, with a trailing slash, or "" if there is
+// none.
 func (t *Tree) HiddenPart(path string) string {
 	if t.Hidden == nil || path == "" {
 		return ""
@@ -61,7 +61,8 @@ func (t *Tree) HiddenPart(path string) string {
 	return ""
 }
 
-// CheckDispensable returns an error if path is a symlink that the node needs, which must not be removed or replaced.
+// CheckDispensable returns an error if path is a symlink that the node depends on, and therefore must not be removed or
+// replaced.
 func (t *Tree) CheckDispensable(path string) error {
 	needsLink := t.backends.NeedsLink
 	if t.Local != nil && needsLink != nil && needsLink(t.At(path).Path()) {

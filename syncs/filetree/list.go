@@ -37,8 +37,8 @@ func (t *Tree) IsEmpty(ctx context.Context, folder backend.Location) (bool, erro
 	return true, nil
 }
 
-// ListOnly lists the files among the sorted paths, and any entries named like an ancestor folder of those paths. For an
-// unreadable folder, it yields an error along with the folder's path.
+// ListOnly lists only the files with the given sorted paths, plus any entries that have the same name as one of their
+// ancestor folders. For an unreadable folder, it yields an error along with the folder's path.
 func (t *Tree) ListOnly(ctx context.Context, paths []string) iter.Seq2[backend.Info, error] {
 	first := paths[0]
 	last := paths[len(paths)-1]

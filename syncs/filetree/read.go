@@ -17,7 +17,7 @@ const chunkSize = 128 << 10
 type File struct {
 	*backend.Response
 	Version content.Version
-	// growing allows the file to be appended to while it is read.
+	// growing is set if the file is allowed to grow while it is being read.
 	growing bool
 	// Declared is the checksum declared by the user, or the zero value.
 	Declared content.Checksum
@@ -31,7 +31,7 @@ type Digest struct {
 	CRC64   uint64
 }
 
-// Open opens a file. If whole is set, the size that a file server reports is ignored.
+// Open opens a file. If whole is set, the file is read to its end, regardless of the size that a file server reports.
 func (t *Tree) Open(ctx context.Context, path string, whole bool) (*File, error) {
 	return t.OpenRequest(ctx, t.Request(path, whole))
 }
@@ -106,12 +106,13 @@ func (f *File) drainTo(w io.Writer) (Digest, error) {
 // Close closes the file.
 func (f *File) Close() { _ = f.Body.Close() } // the file was only read
 
-// Comparable returns a file for comparison that is read using open. Reading it also updates v.
+// Comparable returns a [filecompare.File] that calls open to read its content. Reading it also updates v.
 func (t *Tree) Comparable(path string, v *content.Version, open func(context.Context) (*File, error)) *filecompare.File {
 	return readWith(filecompare.NewFile(t.Backend, t.At(path), *v), v, open)
 }
 
-// BareComparable is like [Tree.Comparable] for a [filecompare.NewBareFile].
+// BareComparable is like [Tree.Comparable], but the returned file never asks the backend for its checksums; see
+// [filecompare.NewBareFile].
 func (t *Tree) BareComparable(path string, v *content.Version, open func(context.Context) (*File, error)) *filecompare.File {
 	return readWith(filecompare.NewBareFile(t.Backend, t.At(path), *v), v, open)
 }

@@ -8,9 +8,9 @@ import (
 	"godwit/storage/backend"
 )
 
-// Resume runs a listing and, after an error that the policy retries, resumes it after the last path. A listing that
-// made progress is also resumed after any other temporary error. Bucket backends retry pages after the first
-// themselves, with the same policy.
+// Resume runs a listing and, after an error that the retry policy covers, continues it from the last path. If the
+// listing made progress, it also continues after any other temporary error. Bucket backends retry all but the first
+// page of a listing themselves, using the same policy.
 func Resume(
 	ctx context.Context, policy retry.Policy, opts backend.ListOptions, list func(backend.ListOptions) iter.Seq2[backend.Info, error],
 ) iter.Seq2[backend.Info, error] {

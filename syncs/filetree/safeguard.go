@@ -18,7 +18,8 @@ import (
 // maxLookups limits the number of paths looked up in one folder to check patterns.
 const maxLookups = 200
 
-// Safeguard is like [plan.Destruction.Check] but returns a plain error.
+// Safeguard rejects a destructive operation that is probably a mistake. It wraps [plan.Destruction.Check] to return a
+// plain error.
 func Safeguard(d plan.Destruction) error {
 	if e := d.Check(); e != nil {
 		return e
@@ -26,8 +27,8 @@ func Safeguard(d plan.Destruction) error {
 	return nil
 }
 
-// SafeguardPatterns is like [Safeguard], but also looks up d's patterns in the source and, if deletes is set, in the
-// destination. destination is nil if nothing is copied.
+// SafeguardPatterns is like [Safeguard], but also detects mistaken filter patterns by checking which paths exist in the
+// source and, if deletes is set, in the destination. destination is nil if nothing is copied.
 func SafeguardPatterns(ctx context.Context, d plan.Destruction, source, destination *Tree, deletes bool) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -39,8 +40,8 @@ func SafeguardPatterns(ctx context.Context, d plan.Destruction, source, destinat
 	return cmp.Or(context.Cause(ctx), refusal)
 }
 
-// patternFolder returns the tree as a folder whose paths can be looked up. If an error makes a lookup inconclusive, it
-// is passed to fail, which must cancel the context.
+// patternFolder adapts the tree for checking filter patterns against its contents. If a lookup fails inconclusively,
+// the error is passed to fail, which must cancel the context.
 func (t *Tree) patternFolder(ctx context.Context, destination *Tree, fail func(error)) filter.Folder {
 	known := map[string]bool{}
 	has := func(name string) bool {
@@ -79,7 +80,8 @@ func (t *Tree) IsTop(ctx context.Context) bool {
 	return t.backends.Rules != nil && t.backends.Rules(WithoutSlash(folder).URL()) != nil
 }
 
-// LeavesName reports whether a folder path on a server contains ".." after a folder name.
+// LeavesName reports whether a folder path on a server contains a ".." element that follows a folder name, as in
+// "a/..".
 func LeavesName(path string) bool {
 	names := strings.Split(strings.TrimPrefix(path, "/~/"), "/")
 	first := slices.IndexFunc(names, func(name string) bool { return name != "" && name != "." && name != ".." })

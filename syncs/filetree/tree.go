@@ -19,17 +19,17 @@ type Options struct {
 	// Follow lists symlink targets instead of the symlinks. FollowOutside also follows symlinks that point outside the
 	// folder.
 	Follow, FollowOutside bool
-	// AnyIndex accepts the index pages of an unknown web server.
+	// AnyIndex accepts directory index pages from unrecognized web servers.
 	AnyIndex bool
 	// Growing allows files to be appended to while they are read.
 	Growing bool
-	// SortFirst reads a bucket's entire listing before using any entry.
+	// SortFirst reads and sorts a bucket's entire listing before using it, for servers that return unsorted listings.
 	SortFirst bool
 	// Connections is the user's connection limit for a listing, or 0.
 	Connections int
 }
 
-// Tree is a folder together with its backend. If its root is a file, the path of that file is "".
+// Tree is a folder together with its backend. If the root is a single file instead, that file's relative path is "".
 type Tree struct {
 	Options
 	// Backend does not follow symlinks below a local folder unless Follow is set.
@@ -42,10 +42,9 @@ type Tree struct {
 	Local, WholeLocal backend.FileSystem
 	// RealPath is a local folder's path with symlinks resolved and no trailing slash.
 	RealPath string
-	// Hidden reports whether a path belongs to the node itself. It is nil if no path in the folder
-	// can belong to the node.
+	// Hidden reports whether a path is one of the node's internal files. It is nil if the folder cannot contain any.
 	Hidden func(path string) bool
-	// Unfollowed is the same as in [backend.ListOptions].
+	// Unfollowed reports whether the symlink at path must not be followed; see [backend.ListOptions].
 	Unfollowed func(path string) bool
 
 	backends *backend.Resolver
@@ -95,7 +94,9 @@ func (t *Tree) Avoid(other *Tree) {
 	}
 }
 
-// avoidingLister sets [backend.ListOptions.Avoided] before a listing occupies a connection.
+// avoidingLister is a lister that does not follow symlinks into a given folder on the server; see
+// [backend.ListOptions.Avoided]. It resolves that folder's path before the listing starts, because the listing ties up
+// a connection.
 type avoidingLister struct {
 	lister  backend.Lister
 	server  backend.LinkResolver
@@ -123,7 +124,7 @@ func (t *Tree) At(path string) backend.Location {
 // Name returns the name of a path in the store.
 func (t *Tree) Name(path string) string { return t.Root.Name() + path }
 
-// AsFolder converts a valid location to its folder form.
+// AsFolder returns a location as a folder location. The location must be valid.
 func AsFolder(at backend.Location) backend.Location {
 	if folder, e := place.ParseFolder(at.URL(), "url"); e == nil {
 		at.Place = folder

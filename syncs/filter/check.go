@@ -42,7 +42,8 @@ func (s *Selection) checkSelectsSomething() *errcode.Error {
 	return nil
 }
 
-// Leaves reports whether the patterns can select a listed file, or something in a listed folder.
+// Leaves reports whether the patterns allow a path from the file list to be selected. For a folder, it reports whether
+// they can select anything inside it.
 func (s *Selection) Leaves(path string) bool {
 	if strings.HasSuffix(path, "/") {
 		return !s.SkipsFolder(path)
@@ -50,7 +51,8 @@ func (s *Selection) Leaves(path string) bool {
 	return s.SelectsPath(path)
 }
 
-// comparable reports whether the lists are short enough to be compared with each other.
+// comparable reports whether the include patterns, exclude patterns and listed paths are few enough to check against
+// each other within maxComparisons.
 func (s *Selection) comparable() bool {
 	return len(s.include.all)*len(s.exclude.all)+len(s.Files)*(len(s.include.all)+len(s.exclude.all)) <= maxComparisons
 }

@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// The variables of a [DonePattern].
+// The variables that may appear in a [DonePattern].
 const (
 	nameVariable = "{name}"
 	stemVariable = "{stem}"
 )
 
-// DonePattern maps files to their done files, the marker files that a writer creates to declare them complete. If the
-// pattern has a variable, the done file is in the same folder as its files. A fixed name covers its folder and all
-// subfolders. The zero value matches nothing.
+// DonePattern maps files to their done files, which are the marker files that a writer creates to declare them
+// complete. If the pattern contains a variable, each done file is in the same folder as the files it covers. If it is a
+// fixed name, a done file covers its folder and all subfolders. The zero value matches nothing.
 type DonePattern struct{ prefix, variable, suffix string }
 
 // ParseDonePattern parses a pattern. Use [DonePattern.Problem] to validate it.
@@ -39,10 +39,10 @@ func (p DonePattern) Problem() string {
 	return ""
 }
 
-// CoversOneFile reports whether each file has its own done file.
+// CoversOneFile reports whether the pattern requires a separate marker file for each file.
 func (p DonePattern) CoversOneFile() bool { return p.variable == nameVariable }
 
-// Matches reports whether file is a done file.
+// Matches reports whether file is a marker file that matches the pattern.
 func (p DonePattern) Matches(file string) bool {
 	if p == (DonePattern{}) {
 		return false
@@ -54,7 +54,8 @@ func (p DonePattern) Matches(file string) bool {
 	return len(name) > len(p.prefix)+len(p.suffix) && strings.HasPrefix(name, p.prefix) && strings.HasSuffix(name, p.suffix)
 }
 
-// For returns the possible paths of a done file that covers file. It returns nil if file is itself a done file.
+// For returns the possible paths of the marker file that declares file complete. It returns nil if file is itself a
+// marker file.
 func (p DonePattern) For(file string) []string {
 	if p.Matches(file) {
 		return nil
@@ -85,13 +86,13 @@ func (p DonePattern) WithExample() string {
 	return text + " (" + p.prefix + "a.tar" + p.suffix + " for a.tar.gz)"
 }
 
-// scope returns the path prefix shared by all files that a done file covers.
+// scope returns the path prefix shared by all files that a marker file covers.
 func (p DonePattern) scope(doneFile string) string {
 	folder, name := path.Split(doneFile)
 	return folder + name[len(p.prefix):len(name)-len(p.suffix)]
 }
 
-// Span returns a path range that contains all files covered by the given done files.
+// Span returns a path range that contains all files covered by the given marker files.
 func (p DonePattern) Span(doneFiles []string) Span {
 	first := p.scope(doneFiles[0])
 	span := Span{last: first}
@@ -110,7 +111,8 @@ func (p DonePattern) Span(doneFiles []string) Span {
 
 // Span is a range of paths.
 type Span struct {
-	// After is the range's exclusive lower bound. The range ends with the paths that have the prefix last.
+	// After is the exclusive lower bound of the range. last is the inclusive upper bound. Paths that have last as a
+	// prefix are also in the range.
 	After, last string
 }
 

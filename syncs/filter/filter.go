@@ -23,7 +23,7 @@ type Filter struct {
 	// Files is a sorted list of the only paths to select. If it is empty, all paths are selected. A path that ends in a
 	// slash selects everything in that folder.
 	Files []string `record:"files"`
-	// MinSize and MaxSize are in bytes; MaxSize 0 is no limit.
+	// MinSize and MaxSize are in bytes. A MaxSize of 0 means no limit.
 	MinSize int64 `option:"min_size"`
 	MaxSize int64 `option:"max_size"`
 	// MinAge and MaxAge are relative to the start of the run; 0 means no limit.
@@ -35,7 +35,7 @@ type Filter struct {
 // concurrent use.
 type Selection struct {
 	Filter
-	// Done matches the done files, which are subject only to the exclude patterns.
+	// Done matches the --done-file marker files. Only the exclude patterns apply to them.
 	Done             DonePattern
 	include, exclude patternSet
 	err              *errcode.Error
@@ -82,7 +82,7 @@ func (s *Selection) Refuse(reason *errcode.Error) { s.err = cmp.Or(reason, s.err
 // deleted with it. A stored filter can be invalid even though an earlier version accepted it.
 func (s *Selection) Err() *errcode.Error { return s.err }
 
-// SelectsPath reports whether the patterns and Files select the path of a file.
+// SelectsPath reports whether a file's path is selected by both the patterns and the Files list.
 func (s *Selection) SelectsPath(path string) bool {
 	if s.err == nil && s.Done.Matches(path) {
 		folder := path[:strings.LastIndexByte(path, '/')+1]
@@ -94,8 +94,8 @@ func (s *Selection) SelectsPath(path string) bool {
 	return s.Matches(path)
 }
 
-// SelectsDotFiles reports whether the patterns select arbitrary names that begin with a dot in a folder. Some
-// servers do not list such files. The folder ends in a slash, or is "" for the root.
+// SelectsDotFiles reports whether the patterns select arbitrary dotfiles in a folder. This matters because some servers
+// do not list them. The folder ends in a slash, or is "" for the root.
 func (s *Selection) SelectsDotFiles(folder string) bool { return s.SelectsPath(folder + ".-") }
 
 // WantsDotFiles reports whether the user may expect dot files to be selected. It returns false if they are excluded, or
@@ -111,7 +111,8 @@ func (f *Filter) Lists(path string) bool {
 	return found
 }
 
-// ListsFolderOf reports whether Files contains an ancestor folder of path, written with the given ending, "/" or "".
+// ListsFolderOf reports whether Files contains an ancestor folder of path. The ending parameter is "/" to match entries
+// written with a trailing slash, or "" to match those without.
 func (f *Filter) ListsFolderOf(path, ending string) bool {
 	for i := range len(path) {
 		if path[i] == '/' && f.Lists(path[:i+len(ending)]) {
@@ -126,7 +127,7 @@ func (f *Filter) ListsFolders() bool {
 	return slices.ContainsFunc(f.Files, func(path string) bool { return strings.HasSuffix(path, "/") })
 }
 
-// Restricts reports whether the filter has any setting.
+// Restricts reports whether any of the filter's fields is set.
 func (f *Filter) Restricts() bool {
 	return len(f.Include)+len(f.Exclude)+len(f.Files) > 0 || f.MinSize > 0 || f.MaxSize > 0 || f.MinAge > 0 || f.MaxAge > 0
 }
@@ -148,7 +149,7 @@ func (s *Selection) SkipsFolder(path string) bool {
 	return s.exclude.matches(path)
 }
 
-// NeedsVersion reports whether the limits require a size or time that is missing from v.
+// NeedsVersion reports whether the size and age limits need a size or modification time that v does not have.
 func (f *Filter) NeedsVersion(v *content.Version) bool {
 	return (v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0)) || ((v.ModTime.IsZero() || v.Precision > time.Second) && (f.MinAge > 0 || f.MaxAge > 0))
 }
@@ -162,7 +163,8 @@ func (f *Filter) SelectsVersion(v *content.Version, now time.Time) bool {
 	return v.ModTime.IsZero() || ((f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge))
 }
 
-// WithinLimits reports whether a version is within the size and age limits, and whether it is precise enough to decide.
+// WithinLimits reports whether a file is within the size and age limits, and whether its metadata is precise enough to
+// be sure.
 func (f *Filter) WithinLimits(now time.Time, v *content.Version) (within, known bool) {
 	return f.SelectsVersion(v, now), !f.NeedsVersion(v)
 }

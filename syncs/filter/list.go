@@ -38,11 +38,11 @@ func looksLikeList(text string) bool {
 	return false
 }
 
-// isDistinctive reports whether r, next to a wildcard, looks like a complete pattern, as in a* and *~.
+// isDistinctive reports whether r next to a wildcard is enough to form a plausible pattern on its own, as in a* and *~.
 func isDistinctive(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '~' }
 
-// areListed reports whether two wildcard parts and the text between them look like separate patterns rather than one
-// name.
+// areListed guesses whether the user meant first and second as two separate patterns, as in "*.txt,*.log", rather than
+// as parts of one name. Both contain wildcards, and between is the text that separates them.
 func areListed(first, between, second string) bool {
 	switch {
 	case byExtension().MatchString(first):

@@ -21,14 +21,16 @@ type token struct {
 	kind tokenKind
 	// negated inverts the ranges of a oneChar.
 	negated bool
-	// text is the literal for a literalText. For a oneChar, it holds the first and last character of each range.
+	// text holds the literal string of a literalText token. For a oneChar token, it holds the first and last character
+	// of each range.
 	text string
 }
 
-// filler is the placeholder for a wildcard in a pattern's example paths. Only * and ** match it.
+// filler stands in for a wildcard when generating example paths from a pattern. Only * and ** match it.
 const filler = "\x00"
 
-// width returns the number of bytes that a literalText or a oneChar matches at the start of s, or 0.
+// width returns the number of bytes at the start of s that a literalText or oneChar token matches, or 0 if it does not
+// match.
 func (t *token) width(s string) int {
 	if t.kind == literalText {
 		if strings.HasPrefix(s, t.text) {
@@ -58,11 +60,11 @@ func inRanges(ranges string, c rune) bool {
 	return false
 }
 
-// pattern is a compiled pattern without alternatives. It is matched from the start of a path.
+// pattern is a compiled pattern that contains no brace alternatives. It is anchored at the start of a path.
 type pattern struct {
 	tokens      []token
 	foldersOnly bool
-	// required is the longest literalText. It quickly rules out most paths, which do not contain it.
+	// required is the longest literal in the pattern. It is used to quickly reject paths that do not contain it.
 	required string
 }
 
@@ -75,7 +77,7 @@ func (p *pattern) matches(path string) bool {
 // mayMatchBelow reports whether p can match a path in a folder.
 func (p *pattern) mayMatchBelow(folder string) bool { return p.match(folder, true) }
 
-// position is a point in a match: the next token and the next byte of the path.
+// position is the state of a match in progress: the next token and the offset of the next byte in the path.
 type position struct{ token, at int }
 
 // match matches a path or, if prefix is set, any path that begins with it. After a mismatch it backtracks only to the
@@ -121,7 +123,8 @@ func (p *pattern) match(path string, prefix bool) bool {
 	}
 }
 
-// mayContinue reports whether t can match the entire rest of a folder's path.
+// mayContinue reports whether t can consume all of rest, the remainder of a folder's path, so that the match could
+// continue inside that folder.
 func (t *token) mayContinue(rest string) bool {
 	if t.kind == literalText {
 		return strings.HasPrefix(t.text, rest)
@@ -129,7 +132,8 @@ func (t *token) mayContinue(rest string) bool {
 	return rest == "" || t.kind == anyText || t.kind == anyFolders
 }
 
-// widen extends the match of the wildcard that precedes after. It reports whether that was possible.
+// widen backtracks by making the wildcard before the given position match more of the path. It reports whether that was
+// possible.
 func (p *pattern) widen(after *position, path string) bool {
 	rest := path[after.at:]
 	if after.token == 0 || rest == "" {
@@ -142,7 +146,7 @@ func (p *pattern) widen(after *position, path string) bool {
 	case kind == anyName && rest[0] == '/':
 		return false
 	case after.token < len(p.tokens) && p.tokens[after.token].kind == literalText:
-		// Skip to the next byte that can begin the text.
+		// Skip ahead to the next byte at which the following literal could start.
 		first := p.tokens[after.token].text[0]
 		for step < len(rest) && rest[step] != first && (kind == anyText || rest[step] != '/') {
 			step++
@@ -152,7 +156,8 @@ func (p *pattern) widen(after *position, path string) bool {
 	return step > 0
 }
 
-// example returns a path that represents all paths matched by p, with each ** spanning the given number of folders.
+// example returns a sample path that stands for everything that p matches. Wildcards are replaced with filler, and each
+// ** spans the given number of folders.
 func (p *pattern) example(folders int) string {
 	var path strings.Builder
 	for _, t := range p.tokens {

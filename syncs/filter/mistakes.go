@@ -15,8 +15,8 @@ type Patterns struct {
 	Filter Filter
 	// Source and Destination may be zero. Destination is needed only for a sync that deletes files.
 	Source, Destination Folder
-	// Removal is true if the source is an argument of rm, which shell expansion may have added even though it is
-	// excluded.
+	// Removal is true if the source is a folder passed to rm. The shell may have passed that folder by expanding a
+	// wildcard, even though the user meant to exclude it with a pattern.
 	Removal bool
 }
 
@@ -50,8 +50,8 @@ var (
 	regexpSigns = lazyregexp.New(`[$^+|(]|\.\*`)
 )
 
-// mistake describes what is wrong with a pattern regardless of the folder, or returns "". The caller prefixes the text
-// with the pattern.
+// mistake describes a likely mistake in a pattern that is evident without looking at the folder, or returns "". The
+// caller prefixes the description with the pattern.
 func (s *Selection) mistake(text string, exclude bool) string {
 	parser := patternParser{exclude: exclude}
 	alternatives, err := parser.parse(text)
@@ -81,8 +81,8 @@ func (s *Selection) mistake(text string, exclude bool) string {
 	return ""
 }
 
-// repeatedFolder describes the mistake in a pattern that begins with the folder's own path or name, as patterns do in
-// tar, and in rsync when the source has no trailing slash. It returns "" for other patterns.
+// repeatedFolder detects a pattern that mistakenly begins with the folder's own path or name, as it would for tar, or
+// for rsync when the source has no trailing slash. It returns a description of the mistake, or "".
 func (p Patterns) repeatedFolder(text string, exclude bool) string {
 	alternatives, _ := new(patternParser).expand(nil, text) // the filter is valid
 	for _, alternative := range alternatives {
@@ -113,14 +113,16 @@ func repetition(folder, rest, anyDepth string, exclude bool) string {
 		folder, "/"+rest, anyDepth)
 }
 
-// meansOwnContent reports whether a pattern matches nothing as written but might match without its prefix.
+// meansOwnContent reports whether the user probably put the folder's own path, prefix, at the start of a pattern by
+// mistake. That is the case if the pattern matches nothing as written, but rest alone might match the folder's
+// contents.
 func (p Patterns) meansOwnContent(folder Folder, prefix, rest string) bool {
 	start := literalStart(rest)
 	asWritten := p.has(prefix) && p.has(path.Join(prefix, start))
 	return !asWritten && (start == "" || folder.Has(start))
 }
 
-// has reports whether path exists in either folder.
+// has reports whether path exists in the source or the destination.
 func (p Patterns) has(path string) bool {
 	return slices.ContainsFunc([]Folder{p.Source, p.Destination}, func(f Folder) bool { return !f.IsZero() && f.Has(path) })
 }
@@ -133,8 +135,8 @@ func literalStart(text string) string {
 	return strings.TrimSuffix(text, "/")
 }
 
-// cutOwnName splits a pattern after its longest prefix that is also a suffix of the folder's path. The prefix may start
-// with a remote or host name and a colon. Both results are "" if there is no such prefix.
+// cutOwnName splits a pattern into a prefix that repeats the end of the folder's own path, and the rest. It chooses the
+// longest such prefix, which may start with a remote or host name and a colon. Both results are "" if there is none.
 func (f Folder) cutOwnName(text string) (prefix, rest string) {
 	start := 0
 	if label, after, found := strings.Cut(text, ":"); found && f.isNamed(label) {
@@ -154,7 +156,8 @@ func (f Folder) cutOwnName(text string) (prefix, rest string) {
 	return strings.TrimSuffix(text[:start], "/"), text[start:]
 }
 
-// isNamed reports whether the folder can be written as LABEL:PATH.
+// isNamed reports whether label is the name of the folder's remote or SSH host, so that a user could refer to the
+// folder as LABEL:PATH.
 func (f Folder) isNamed(label string) bool {
 	host := label[strings.LastIndexByte(label, '@')+1:]
 	return label != "" && (label == f.Account.Remote || (f.Scheme().SSH && host == f.Host()))

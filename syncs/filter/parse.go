@@ -88,7 +88,7 @@ func withoutSign(text string, exclude bool) string {
 	return strings.TrimPrefix(text, "+ ")
 }
 
-// rooted turns ./name into /name.
+// rooted rewrites a pattern of the form ./name as /name, which matches only at the top of the folder.
 func rooted(text string) string {
 	if strings.HasPrefix(text, "./") {
 		return text[1:]
@@ -98,7 +98,7 @@ func rooted(text string) string {
 
 func hasInnerSlash(text string) bool { return strings.Contains(strings.TrimSuffix(text, "/"), "/") }
 
-// checkPatternText rejects text that is invalid or is meant as something other than a pattern.
+// checkPatternText rejects text that is not a valid pattern or was probably not meant as one.
 func checkPatternText(text string) error {
 	switch {
 	case len(text) > maxPattern:

@@ -10,11 +10,11 @@ import (
 // names and paths, so the patterns are indexed to avoid trying them all.
 type patternSet struct {
 	all []pattern
-	// byName indexes each pattern that contains a complete literal path element under one such element. unnamed holds
-	// the rest.
+	// byName maps a literal path element to patterns that require it. Each pattern is stored under at most one element,
+	// and unnamed holds those that have none.
 	byName  map[string][]*pattern
 	unnamed []*pattern
-	// paths holds the patterns that are literal paths from the root, sorted. wild holds the rest.
+	// paths holds the sorted patterns that are literal paths anchored at the root. wild holds all other patterns.
 	paths []string
 	wild  []*pattern
 }
@@ -38,8 +38,8 @@ func newPatternSet(all []pattern) patternSet {
 	return s
 }
 
-// rarestName returns a path element that occurs in every path matched by p, or "". If there are several, it returns the
-// one with the fewest indexed patterns so far, preferring the last.
+// rarestName returns a path element that occurs in every path matched by p, or "" if there is none. If there are
+// several, it returns the one with the fewest patterns indexed under it so far, breaking ties in favor of the last.
 func (s *patternSet) rarestName(p *pattern) (rarest string) {
 	for i, t := range p.tokens {
 		if t.kind != literalText {

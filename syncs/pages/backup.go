@@ -48,8 +48,8 @@ func (s *Store) Backup(ctx context.Context, limit int, tables ...plan.Table) (Ba
 	return backup, failure
 }
 
-// Each calls visit with the encoded form of each page whose key is selected by wanted. It skips pages that are removed
-// in the meantime.
+// Each calls visit with the encoded content of each page whose key satisfies wanted. It skips pages that are deleted
+// concurrently.
 func (s *Store) Each(ctx context.Context, wanted func(key string) bool, visit func(key string, body []byte) error) error {
 	for listed, err := range list(ctx, s.objects, s.prefix) {
 		if err != nil {

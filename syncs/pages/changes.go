@@ -9,7 +9,8 @@ import (
 )
 
 // Changes is like [Store.Report], but yields only the entries that the run changed, starting after the given path; see
-// [plan.Entry.ChangedIn]. While the run is active, this includes unstable files, which it may still copy.
+// [plan.Entry.ChangedIn]. While the run is active, it also yields files that are still being written, since the run may
+// yet copy them.
 func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	active := !run.Status.Ended()
 	hasChanges := func(c plan.Counts) bool {
@@ -20,8 +21,8 @@ func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only 
 	})
 }
 
-// CompactChanges stores a past run's changes as pages of a later run. If there are more than limit, it keeps only the
-// deleted and failed files, up to that limit.
+// CompactChanges rewrites a past run's changes as pages that belong to a later run. If there are more than limit
+// changes, it keeps only the deleted and failed files, up to that limit.
 func (s *Store) CompactChanges(ctx context.Context, run int64, past syncs.Run, limit int64) (plan.Table, error) {
 	var only []plan.Outcome
 	if past.Table.Counts().Changes() > limit {

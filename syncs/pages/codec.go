@@ -17,8 +17,8 @@ import (
 const (
 	// format is the version of the encoding.
 	format = 1
-	// maxErrorText limits an error's subject and message, in bytes, so that a page can be stored even if all its
-	// entries failed.
+	// maxErrorText limits the length in bytes of an error's subject and message, so that a page of entries fits in
+	// storage even if all of them failed.
 	maxErrorText = 512
 )
 

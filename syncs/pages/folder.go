@@ -14,8 +14,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// Folder implements [Objects] with one durable file per page. Its value is the path of the state store's folder. Pages
-// have no versions, because they are immutable.
+// Folder implements [Objects] by storing each page in its own durable file. The string is the path of the state store's
+// folder. Pages are not versioned, because they are immutable.
 type Folder string
 
 func (f Folder) path(op, key string) (string, error) {
@@ -41,8 +41,8 @@ func (f Folder) Create(ctx context.Context, key string, body []byte) (storage.Ve
 	return "", nil
 }
 
-// writeFile writes a temporary file and renames it. The temporary name begins with the page's name, so that a sweep
-// removes files left by a crash.
+// writeFile writes a temporary file and renames it into place. The temporary name begins with the page's name, so that
+// garbage collection also removes files left by a crash.
 func writeFile(name string, body []byte) error {
 	folder := filepath.Dir(name)
 	pattern := filepath.Base(name) + ".*.tmp"
@@ -96,7 +96,7 @@ func (f Folder) Get(ctx context.Context, key string) (storage.Record, error) {
 	return storage.Record{Key: key, Body: body}, nil
 }
 
-// ListVersions implements [Objects] for the prefix [Root] and for a [Prefix].
+// ListVersions implements [Objects]. It supports only [Root] and the prefixes returned by [Prefix].
 func (f Folder) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
 	var keys []string
 	err := fs.WalkDir(os.DirFS(string(f)), path.Clean(prefix), func(key string, entry fs.DirEntry, err error) error {

@@ -14,8 +14,9 @@ import (
 	"godwit/transfer/content"
 )
 
-// A long list is stored as a SyncSpec with only paths and checksums, split into pieces named list-<name>-<number>. The
-// pieces belong to no run, so sweeps keep them until the sync is removed.
+// A long path list is encoded as a SyncSpec that has only paths and checksums, and is split into pieces named
+// list-<name>-<number>. The pieces do not belong to any run, so garbage collection keeps them until the sync is
+// removed.
 const (
 	listMark = "list-"
 	// pieceSize is the size in bytes of every piece except the last, which is shorter.

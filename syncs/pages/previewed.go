@@ -8,8 +8,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// CopyLosses copies a preview's destructive entries into pages of the given run. The preview is read from the store
-// from.
+// CopyLosses saves the overwrites and deletions that a dry run planned, so that a real run can be restricted to them.
+// It reads the dry run's plan from the store from, and writes those entries as pages of the given run.
 func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview plan.Table) (losses plan.Table, _ error) {
 	mayLose := func(c plan.Counts) bool { return c.Pending.Files+c.Deletable.Files+c.Removed > 0 }
 	for page, err := range from.Pages(ctx, preview, Query{Where: mayLose}) {
@@ -27,7 +27,8 @@ func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview 
 	return losses, nil
 }
 
-// Previewed looks up the paths of entries in a table, such as one returned by [Store.CopyLosses].
+// Previewed looks up the given entries' paths in a dry run's stored plan, such as the table returned by
+// [Store.CopyLosses].
 func (s *Store) Previewed(ctx context.Context, losses plan.Table, entries []plan.Entry) (plan.Previewed, error) {
 	shown := plan.Previewed{}
 	var paths []string

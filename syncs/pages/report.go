@@ -30,7 +30,8 @@ func (s *Store) Report(ctx context.Context, run int64, table plan.Table, folderE
 	return s.report(ctx, reported, only, Query{}, func(*plan.Entry) bool { return true })
 }
 
-// report is like [Store.Report], restricted to the pages selected by q and the entries selected by selects.
+// report is like [Store.Report], but reads only the pages that match q and yields only the entries for which selects
+// returns true.
 func (s *Store) report(ctx context.Context, run *syncs.Run, only []plan.Outcome, q Query, selects func(*plan.Entry) bool) iter.Seq2[[]plan.Entry, error] {
 	wanted := func(o plan.Outcome) bool { return o != plan.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
 	where := func(c plan.Counts) bool {

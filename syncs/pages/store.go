@@ -16,8 +16,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// Objects is the storage for pages. Its methods are a subset of [storage.RecordStore], so an S3 state store client
-// implements it. [Folder] is the other implementation.
+// Objects is the storage interface for plan pages. Its methods are a subset of [storage.RecordStore], so the S3 state
+// store implements it. [Folder] is the other implementation.
 type Objects interface {
 	Create(ctx context.Context, key string, body []byte) (storage.Version, error)
 	Get(ctx context.Context, key string) (storage.Record, error)
@@ -49,9 +49,9 @@ type Store struct {
 	prefix  string
 
 	mu sync.Mutex
-	// known caches the names of the pages that Index read most recently, oldest first. Only run number knownIn may
-	// refer to these pages, because a sweep may remove them after that run. knownIn is 0 until a run first uses the
-	// cache.
+	// known caches the names of the pages most recently read by Index, oldest first. The cache is valid only for the
+	// run numbered knownIn, because the pages may be garbage collected after that run. knownIn is 0 until a run first
+	// uses the cache.
 	known   []string
 	knownIn int64
 }
@@ -125,8 +125,8 @@ func (s *Store) write(ctx context.Context, run int64, page *recordpb.Page) (name
 	return "", err
 }
 
-// create makes one attempt to write a page. A store may report that the page exists because of a concurrent write that
-// later fails, so create verifies that the page can be read.
+// create makes a single attempt to write a page. If the store reports that the page already exists, create verifies
+// that it is readable, because the report may stem from a concurrent write that later fails.
 func (s *Store) create(ctx context.Context, name string, body []byte) error {
 	_, err := s.objects.Create(ctx, s.prefix+name, body)
 	if storage.KindOf(err) != storage.ErrExists {

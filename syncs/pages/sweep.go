@@ -22,8 +22,8 @@ const (
 	parallelDeletes = 8
 )
 
-// Sweep removes the pages of all runs up to and including run number through, except those referenced by a table in
-// keep. Those runs must be permanently finished, and keep must include the index. Later runs may be active.
+// Sweep removes the pages of all runs numbered up to and including through, except those referenced by a table in keep.
+// Those runs must be permanently finished, and keep must include the index. Later runs may be active.
 func (s *Store) Sweep(ctx context.Context, through int64, keep ...plan.Table) error {
 	named := make(map[string]bool)
 	for _, table := range keep {
@@ -42,7 +42,7 @@ func (s *Store) Sweep(ctx context.Context, through int64, keep ...plan.Table) er
 	return s.removeIf(ctx, func(name string) bool { return !named[name] && runOf(name) <= through })
 }
 
-// RemoveBetween removes the pages of the runs numbered strictly between after and before. No table may refer to them.
+// RemoveBetween removes the pages of all runs whose number n satisfies after < n < before. No table may refer to them.
 func (s *Store) RemoveBetween(ctx context.Context, after, before int64) error {
 	return s.removeIf(ctx, func(name string) bool { return after < runOf(name) && runOf(name) < before })
 }

@@ -15,14 +15,15 @@ import (
 )
 
 const (
-	// fanOut is the number of references in a table page. A table of 100 million paths has three levels.
+	// fanOut is the number of references in an interior page of a table's tree. A table of 100 million paths has three
+	// levels.
 	fanOut = 64
 	// readAhead is the number of pages that an iterator requests concurrently.
 	readAhead = 8
 )
 
-// Append returns table extended by refs, which are additional pages of a run. Their paths must sort after those already
-// in the table. Append ignores zero references and does not modify table.
+// Append returns a copy of table with the given page references added. Their paths must sort after those already in the
+// table. Zero references are ignored.
 func (s *Store) Append(ctx context.Context, run int64, table plan.Table, refs ...plan.PageRef) (plan.Table, error) {
 	table = slices.Clone(table)
 	for _, ref := range refs {
@@ -54,12 +55,12 @@ func (s *Store) Append(ctx context.Context, run int64, table plan.Table, refs ..
 type Query struct {
 	// After skips the pages whose paths all sort at or before this path.
 	After string
-	// Where skips the pages for whose counts it returns false. It is also called with the summed counts of several
-	// pages, and must return true for a sum if it would for any of those pages.
+	// Where filters pages by their counts; those for which it returns false are skipped. It is also called with the
+	// combined counts of a group of pages, and must return true if any page in the group could match.
 	Where func(plan.Counts) bool
 }
 
-// Refs yields references to the selected entry pages, in order. If a table page cannot be read, Refs yields its
+// Refs yields references to the selected leaf pages, in order. If an interior page cannot be read, Refs yields its
 // reference with the error, and the caller may continue.
 func (s *Store) Refs(ctx context.Context, table plan.Table, q Query) iter.Seq2[plan.PageRef, error] {
 	return func(yield func(plan.PageRef, error) bool) {
@@ -69,8 +70,8 @@ func (s *Store) Refs(ctx context.Context, table plan.Table, q Query) iter.Seq2[p
 	}
 }
 
-// SplitPoints returns each page's last path and entry count, for splitting a listing that is expected to have about the
-// same paths. It reads no entry pages, and skips unreadable parts of the table.
+// SplitPoints returns each page's last path and entry count, which can be used to partition a listing that is expected
+// to have roughly the same paths. It reads no leaf pages, and skips unreadable parts of the table.
 func (s *Store) SplitPoints(table plan.Table) backend.SplitPoints {
 	return func(ctx context.Context, after string) iter.Seq2[string, int64] {
 		return func(yield func(string, int64) bool) {
@@ -86,7 +87,7 @@ func (s *Store) SplitPoints(table plan.Table) backend.SplitPoints {
 	}
 }
 
-// walk visits the selected references of all levels until visit returns false.
+// walk calls visit for the selected references at every level of the tree, until visit returns false.
 func (s *Store) walk(ctx context.Context, table plan.Table, q Query, visit func(plan.PageRef, error) bool) bool {
 	for _, ref := range table {
 		if (q.After != "" && ref.Last <= q.After) || (q.Where != nil && !q.Where(ref.Counts)) {
@@ -116,10 +117,10 @@ func (s *Store) readTable(ctx context.Context, ref plan.PageRef) (plan.Table, er
 	return table, nil
 }
 
-// Page is a loaded page.
+// Page is a page of entries that has been loaded from storage.
 type Page struct {
 	Ref plan.PageRef
-	// Entries are all entries of the page, including those before Query.After.
+	// Entries holds all entries in the page, including those that sort before Query.After.
 	Entries []plan.Entry
 }
 
@@ -163,9 +164,9 @@ func (s *Store) Pages(ctx context.Context, table plan.Table, q Query) iter.Seq2[
 	}
 }
 
-// Index yields an index's entries for [plan.Input], starting with the first page that has a path greater than after. It
-// reports lost pages to onLost and skips them, so that their paths are compared as in a first run. Any other error ends
-// the sequence.
+// Index yields an index's entries for [plan.Input], starting with the first page that contains a path beyond the given
+// one. It reports missing or corrupt pages to onLost and skips them, so that their paths are compared as in a first
+// run. Any other error ends the sequence.
 func (s *Store) Index(ctx context.Context, table plan.Table, after string, onLost func(error)) iter.Seq2[[]plan.Entry, error] {
 	return func(yield func([]plan.Entry, error) bool) {
 		s.forget()

@@ -20,7 +20,7 @@ func (r *Rules) SetsModes() bool {
 	return r.Perms || (r.SourceScheme.IsLocal() && r.DestinationScheme.IsLocal())
 }
 
-// WatchesModes reports whether the sync should warn about permissions that differ, because it does not copy them.
+// WatchesModes reports whether the sync does not copy permissions and should therefore warn when they differ.
 func (r *Rules) WatchesModes() bool {
 	return !r.SetsModes() && !r.RemoveSource && !r.Outbox && hasModes(r.SourceScheme) && hasModes(r.DestinationScheme)
 }
@@ -34,7 +34,8 @@ func (r *Rules) hasNewModeMismatch(e *Entry, s, d *content.Version, last *Entry)
 	if !r.WatchesModes() || s == nil || d == nil || s.Mode == 0 || d.Mode == 0 || (e.Action == NoAction && !e.IsInSync()) {
 		return false
 	}
-	// Commands such as cp do not remember earlier warnings. Warn only when copying, or every invocation would repeat the warning.
+	// Commands such as cp do not remember earlier warnings, so warn only when a file is copied. Otherwise every
+	// invocation would repeat the warning.
 	if r.CompareMode != CompareIfCheaper && e.Action != Copy {
 		return false
 	}
@@ -76,7 +77,8 @@ func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	return destination &^ (notOwner &^ source)
 }
 
-// StoredAgain reports whether the source object was re-uploaded with the same content and may have new metadata to copy.
+// StoredAgain reports whether the source object was uploaded again with the same content since it was last synced. Its
+// metadata may have changed, so the copy may need updating.
 func (r *Rules) StoredAgain(e *Entry) bool {
 	if !r.SourceScheme.HasBuckets() || !r.MayReplace() || e.Synced == nil {
 		return false

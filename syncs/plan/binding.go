@@ -12,7 +12,8 @@ import (
 // Binding is immutable.
 type Binding struct {
 	Table Table `record:"table"`
-	// Of and Created are the name and creation time of the dry run. They are cleared once its plan has been copied.
+	// Of and Created are the name and creation time of the sync that performed the dry run. They are cleared once its
+	// plan has been copied.
 	Of      string    `record:"sync"`
 	Created time.Time `record:"sync_created"`
 }

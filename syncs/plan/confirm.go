@@ -19,8 +19,8 @@ type Confirmation struct {
 	Run int64
 	// After is the last path that has already been reported.
 	After string
-	// OneEvent postpones the files that do not fit in one notification. Blocked postpones all files, because an earlier notification
-	// is undelivered or the run will be repeated.
+	// OneEvent is set to postpone the files that do not fit in a single notification. Blocked is set to postpone all
+	// files, because an earlier notification is undelivered or the run will be repeated.
 	OneEvent, Blocked bool
 	// LastRun is set if the sync will not run again, so no files can be postponed.
 	LastRun bool
@@ -31,7 +31,8 @@ type Confirmation struct {
 // Covers reports whether e was copied in this run and has not been reported yet.
 func (c *Confirmation) Covers(e *Entry) bool { return e.ArrivedIn(c.Run) && e.Path > c.After }
 
-// Decide updates the next entry according to state and reports whether it changed the entry.
+// Decide chooses whether the copied file e is listed in the notification, postponed to the next run, or failed because
+// its copy is gone. state tells whether the copy still exists. Decide reports whether it changed e.
 func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	noRoom := c.Blocked || (c.OneEvent && c.size.IsFull())
 	// A postponed file may have to be copied again, which is impossible if its source has already been removed.
@@ -86,8 +87,8 @@ func (s *EventSize) Add(path string) {
 	s.text += len(path)
 }
 
-// EventEnd returns the last path that fits in one notification, rounded to a page boundary, or "" if all copied files fit. The
-// first page with copied files is always included.
+// EventEnd returns the last path that fits in a single notification, or "" if all copied files fit. It includes only
+// whole pages of entries, and always at least the first page that has copied files.
 func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
 	var size EventSize
 	var last string

@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// deliverer implements the parts of [policy] that are common to [move] and [feed].
+// deliverer implements the [policy] methods that are shared by [move] and [feed].
 type deliverer struct{}
 
 func (deliverer) deliveryRun(run int64) int64 { return run }
@@ -39,8 +39,9 @@ func (r *Rules) decideUndelivered(e *Entry) {
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
 	case r.Outbox && r.mustCopyRewritten() && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
-		// The sender rewrote this file, but the recipient has not picked up the old copy yet. Copy it even if it is identical, or the
-		// recipient would take it with the old files and find it missing from the new ones.
+		// The sender rewrote this file as part of a new set, but the recipient has not picked up the old copy yet. Copy
+		// it even if it is identical. Otherwise the recipient would take the existing copy along with the old set,
+		// leaving the new set incomplete.
 		r.replace(e, Changed)
 	case s.Kind == content.Link:
 		e.Succeed(Adopted, r.InSync(*s, *d))
@@ -52,8 +53,9 @@ func (r *Rules) decideUndelivered(e *Entry) {
 
 // mustCopyRewritten reports whether a rewritten source file must be copied even if its content is unchanged.
 func (r *Rules) mustCopyRewritten() bool {
-	// A marker such as _SUCCESS promises that all files in the folder are present. A marker for a single file does not need a new
-	// copy, and without permission to overwrite, copying would fail until the recipient picks up the old one.
+	// A folder-wide marker such as _SUCCESS promises that all files are present, so rewritten files must be copied
+	// again. With per-file markers that is unnecessary, so skip it unless overwriting is allowed: the copy would fail
+	// until the recipient picks up the old file.
 	return r.DoneFile != "" && (!r.Filter.Done.CoversOneFile() || r.IfExists != request.IfExistsFail)
 }
 

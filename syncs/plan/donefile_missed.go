@@ -9,7 +9,7 @@ import (
 
 // This file tracks failed copies, so that a marker such as _SUCCESS is never copied while one of its files is missing.
 
-// id identifies a version of a marker file. It is never 0, which means no marker.
+// id returns an identifier for this version of a marker file. It never returns 0, which is reserved to mean no marker.
 func (f *File) id() uint64 {
 	v := &f.Version
 	digest := fnv.New64a()
@@ -17,7 +17,8 @@ func (f *File) id() uint64 {
 	return digest.Sum64() | 1
 }
 
-// setDoneFileID associates e with a version of its marker file. Failures recorded for another version are cleared.
+// setDoneFileID records which version of a marker file, such as _SUCCESS, covers e. If the marker file has changed, an
+// earlier failure to copy e no longer blocks it.
 func (e *Entry) setDoneFileID(id uint64) {
 	e.FailedEarlier = e.FailedEarlier && e.DoneFileID == id
 	e.DoneFileID = id
@@ -26,14 +27,15 @@ func (e *Entry) setDoneFileID(id uint64) {
 // clearFailure forgets an earlier failure after the file has been copied.
 func (e *Entry) clearFailure(synced *Synced) {
 	e.FailedEarlier = false
-	// With --remove-source or --outbox, the copy can still fail a later check and must then hold back its marker file.
+	// With --remove-source or --outbox, keep the ID: the copy may still fail verification later, which must prevent its
+	// marker file from being copied.
 	if !synced.isArrival() {
 		e.DoneFileID = 0
 	}
 }
 
-// blocksDoneFile reports whether e failed to copy and must hold back its marker file. A file that disappeared from the source is
-// not a failure, since it may have been a temporary file.
+// blocksDoneFile reports whether e failed to copy, so that its marker file must not be copied either. A file that
+// disappeared from the source does not count as a failure, since it may have been a temporary file.
 func (e *Entry) blocksDoneFile() bool {
 	copied := e.Synced != nil && e.Source == nil // only the removal could have failed
 	return e.FailedEarlier || (e.DoneFileID != 0 && e.Outcome == Failed && !copied)

@@ -12,7 +12,8 @@ import (
 // This file implements --done-file. A file is not copied until its marker file, such as _SUCCESS, exists at the source. The
 // marker file itself is copied last.
 
-// NeededDoneFiles returns the sorted paths of the marker files to look up before copying the page.
+// NeededDoneFiles returns the sorted paths of the marker files that must be looked up before the given entries can be
+// copied.
 func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	for i := range page.Entries {
 		if e := &page.Entries[i]; e.dependsOnDoneFile() {
@@ -63,7 +64,7 @@ func (r *Rules) requireDoneFile(e *Entry, doneFiles DoneFiles) {
 	}
 	e.Action = NoAction
 	e.Err = nil
-	// Skip the file for the rest of this run, including retries.
+	// The file has no usable marker file, so skip it for the rest of this run, including retries.
 	e.ignore()
 	if failure == nil {
 		e.Withheld = true
@@ -79,7 +80,8 @@ func (r *Rules) withholdDoneFile(e *Entry) {
 	if e.leadsToCopy() && r.Filter.Done.Matches(e.Path) {
 		e.Action = NoAction
 		e.Outcome = Unstable
-		// Omit the run number, or the entry would change and be saved again in every run.
+		// Do not record the run number. A marker file may wait for many runs, and its entry would otherwise change, and
+		// have to be saved again, in each of them.
 		e.Run = 0
 		e.Withheld = true
 	}

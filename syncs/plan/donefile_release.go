@@ -47,7 +47,7 @@ type fileSet struct {
 	movedEarlier, completedEarlier bool
 }
 
-// NewRelease returns a Release for the marker files in entries, or nil if the step has nothing to do.
+// NewRelease returns a Release for the marker files in entries, or nil if none of them needs processing in this step.
 func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	release := &Release{rules: r, step: step, fileSets: map[string]*fileSet{}}
 	var paths []string
@@ -151,7 +151,8 @@ func (r *Release) recordListed(f *File, progress fileStates) error {
 	return nil
 }
 
-// recordUnreadable treats the contents of an unreadable folder as not copied.
+// recordUnreadable is called for a source folder that could not be listed. The folder may hold files that were not
+// copied, so the marker files that cover it or are inside it must wait.
 func (r *Release) recordUnreadable(folder string) {
 	r.addState(folder, fileNotCopied)
 	for path, d := range r.fileSets {
@@ -201,8 +202,9 @@ func (r *Release) Apply() {
 
 func (r *Release) decideCopy(d *fileSet) {
 	e := d.entry
-	// If the marker fails to copy, later runs no longer see the files that were moved and would skip it, leaving the recipient
-	// waiting. Remember that they were copied. See syncactor's TestDoneFileOutlastsInterruptions, case "full at READY".
+	// Remember that the marker's files were copied. If copying the marker fails, later runs no longer see the moved
+	// files and would otherwise skip it, leaving the recipient waiting. See syncactor's
+	// TestDoneFileOutlastsInterruptions, case "full at READY".
 	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.completedEarlier)
 	switch {
 	case d.files&fileNotCopied != 0:

@@ -14,7 +14,7 @@ import (
 type DoneFiles struct {
 	// Found holds the marker files as they are now at the source.
 	Found map[string]File
-	// Indexed holds their entries from the previous run.
+	// Indexed holds the entries that the previous run recorded for the marker files.
 	Indexed map[string]Entry
 }
 
@@ -31,7 +31,7 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 	return older
 }
 
-// isStale reports whether the marker file belongs to an earlier delivery than e.
+// isStale reports whether the marker file was left over from an earlier set of files, and so does not apply to e.
 func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool {
 	if !r.policy().mayPostdateDoneFile(e, doneFile) {
 		return false

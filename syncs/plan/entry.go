@@ -14,12 +14,13 @@ type Synced struct {
 	// CRC64 is the CRC-64/NVME of the content. It is valid only if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
-	// Recent and RecentDestination are set if the file was modified too recently for its timestamp to reveal another write.
+	// Recent and RecentDestination are set if the source or the destination, respectively, was modified so recently
+	// that another write might not change its timestamp.
 	Recent, RecentDestination bool
 	// Verified is a hash of the expected checksum that the content was verified against, or 0.
 	Verified uint64
-	// Arrived is the number of the run that copied the file or compared its content, if --remove-source or --outbox is
-	// set. Otherwise it is 0, and the source must not be removed.
+	// Arrived is the number of the run that copied the file or compared its content. It is recorded only with
+	// --remove-source or --outbox. If it is 0, the source must not be removed.
 	Arrived int64
 	// Announced is set once the copy has been included in a notification.
 	Announced bool
@@ -100,13 +101,14 @@ type Entry struct {
 	Action              Action
 	Source, Destination *content.Version
 
-	// Outcome is the actual or expected result. Run is the number of the run that produced it, or 0 if it applies to every run.
+	// Outcome is the actual or expected result. Run is the number of the run that produced it, or 0 if the outcome is
+	// not tied to a particular run.
 	Outcome Outcome
 	Run     int64
 	// Err explains why the file failed or was skipped. For a file that was copied successfully, it may hold a size mismatch
 	// warning.
 	Err *errcode.Error
-	// SizeCheck is set until the server has confirmed the file size shown in its listing.
+	// SizeCheck is non-nil until a download confirms the file size shown in the server's listing.
 	SizeCheck *SizeCheck
 	// ComparedBytes is the number of bytes downloaded to compare the files.
 	ComparedBytes int64
@@ -130,9 +132,10 @@ type Entry struct {
 	FilesDelivered bool
 	// DoneFileID identifies the version of the marker file that covers this file, or is 0.
 	DoneFileID uint64
-	// FailedEarlier is set if an earlier copy failed under the same DoneFileID, which holds back that marker file.
+	// FailedEarlier is set if an earlier attempt to copy the file failed with the same DoneFileID. It prevents that
+	// marker file from being copied.
 	FailedEarlier bool
-	// Variant distinguishes between the IDs of several transfers for the same file.
+	// Variant distinguishes the transfer IDs when the same file needs more than one transfer.
 	Variant uint8
 	// Observation tracks how long the source file has been unchanged. It is nil unless --stable-for is set.
 	Observation *Observation
@@ -146,7 +149,7 @@ func (e *Entry) OutcomeIn(run int64) Outcome {
 	return e.Outcome
 }
 
-// IsInSync reports whether source and destination were equal when the entry finished.
+// IsInSync reports whether the source and destination were equal after the entry was processed.
 func (e *Entry) IsInSync() bool {
 	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
 }
@@ -193,7 +196,7 @@ func clone[T any](p *T) *T {
 	return new(*p)
 }
 
-// Size returns the number of bytes that the entry contributes to the counts.
+// Size returns the number of bytes that the entry contributes to the run's totals.
 func (e *Entry) Size() int64 {
 	switch {
 	case e.Source != nil:
@@ -241,7 +244,7 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	e.Variant = 0
 }
 
-// Vanish completes the pending action for a source file that no longer exists.
+// Vanish marks e as finished because its source file disappeared before it could be processed.
 func (e *Entry) Vanish() {
 	e.Action = NoAction
 	e.Outcome = Vanished
@@ -275,7 +278,8 @@ type Counts struct {
 	Done [outcomes]Amount
 	// Pending counts the entries that have not been processed yet. Deletable counts the planned deletions.
 	Pending, Deletable Amount
-	// Verified counts the files that match their expected checksum. Blocked counts the failures that a deletion may fix.
+	// Verified counts the files that match their expected checksum. Blocked counts the failed files that may succeed
+	// after the deletions.
 	Verified, Blocked int64
 	// Misnamed counts the files that failed only because their names are invalid. These failures do not prevent deletions.
 	Misnamed int64
@@ -287,14 +291,15 @@ type Counts struct {
 	Removed int64
 	// Stripped counts the moved files whose attributes could not be preserved at the destination.
 	Stripped int64
-	// Arrived counts the files that the run's events report. Removable and Removing count the source files that are safe to remove and
-	// those that are being removed.
+	// Arrived counts the files listed in the run's notifications. Removable counts the source files that are safe to
+	// remove, and Removing counts those that are being removed.
 	Arrived, Removable, Removing int64
 	// UnremovedBytes is the total size of the files that were copied but could not be removed from the source.
 	UnremovedBytes int64
 	// Renamed counts the sources that were renamed instead of copied.
 	Renamed Amount
-	// Withheld counts the marker files that are waiting to be copied. Unpaired counts the files without a marker and vice versa.
+	// Withheld counts the marker files that are waiting to be copied. Unpaired counts the files that have no marker
+	// file, and the marker files that cover no files.
 	Withheld, Unpaired int64
 	// Narrowed counts the copies that have fewer read or execute permissions than their source.
 	Narrowed int64
@@ -402,7 +407,7 @@ func (c *Counts) addTimes(n int64, o *Counts) {
 	c.ComparedBytes += n * o.ComparedBytes
 }
 
-// ChangedIn reports whether the file was copied, deleted or moved, or failed, in the given sync run.
+// ChangedIn reports whether the given sync run copied, deleted or moved the file, or failed on it.
 func (e *Entry) ChangedIn(run int64) bool {
 	if !e.hasOutcome() {
 		return false

@@ -30,8 +30,9 @@ func IsFull(err *errcode.Error) bool {
 	return err.Code == errcode.StoreFull || err.Status == http.StatusInsufficientStorage
 }
 
-// AwaitingSpace converts a disk-full error into one that is retried after the deletions, or returns nil if err is fatal. Without
-// the retry, renaming a large source folder could fill the destination and stop the sync before it deletes the old copies. See
+// AwaitingSpace handles a full destination. With --ignore-errors, it converts a disk-full error into one that makes the
+// file be retried after the deletions have freed space. Otherwise it returns nil. Without the retry, renaming a large
+// source folder could fill the destination with new copies and stop the sync before it deletes the old ones. See
 // syncactor's TestDeletionsMakeRoomOnAFullDestination.
 func (r *Rules) AwaitingSpace(err *errcode.Error) *errcode.Error {
 	if !r.IgnoreErrors || !IsFull(err) {
@@ -46,8 +47,8 @@ func errNoSpace() *errcode.Error {
 
 const willBeRetried = " will be retried: "
 
-// RetryReason returns the status message for a sync that is waiting because the source or destination is full or unavailable.
-// what names the failed operation.
+// RetryReason returns the status message for a sync that is waiting because the source or destination is full or
+// unavailable. The what parameter names the operation that failed.
 func RetryReason(what string, err *errcode.Error) string { return what + willBeRetried + err.Text() }
 
 // IsRetryReason reports whether reason was returned by [RetryReason].

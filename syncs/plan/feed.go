@@ -15,7 +15,7 @@ const missingFileRetention = 30 * 24 * time.Hour
 // delivered, so files that the recipient removes from the destination are not copied again.
 type feed struct{ deliverer }
 
-// usableState accepts state from any kind of sync, so that turning on --outbox does not copy every file again.
+// usableState accepts saved state from any kind of sync, so that turning on --outbox does not copy every file again.
 func (feed) usableState(was *Synced) *Synced { return was }
 
 func (feed) decideAbsent(r *Rules, e *Entry) {
@@ -41,9 +41,9 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 		r.decideUndelivered(e)
 		return
 	}
-	// The sender rewrote a whole set of files, so this file must be delivered again even if its content is the same. Otherwise the
-	// new set would be incomplete, because any existing copy is picked up with the old set. See syncactor's
-	// TestFeedDeliversTheWholeSetOfANewDoneFile.
+	// The sender rewrote a whole set of files, so this file must be delivered again even if its content is the same.
+	// The recipient picks up any existing copy along with the old set, which would leave the new set incomplete. See
+	// syncactor's TestFeedDeliversTheWholeSetOfANewDoneFile.
 	if r.DoneFile != "" && e.modifiedSinceCopy() && (e.Destination == nil || r.mustCopyRewritten()) {
 		r.deliverAgain(e)
 		return
@@ -52,7 +52,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 		e.Synced = clone(e.Synced)
 		e.Synced.MissingSince = 0
 	}
-	// The file was verified against a checksum that the user has since changed or removed.
+	// Forget that the file was verified if the user has since changed or removed its expected checksum.
 	if e.Synced.Verified != 0 && e.Synced.Verified != r.checksumID(e.Path) {
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
@@ -106,7 +106,9 @@ func (feed) errDiffers() *errcode.Error {
 		"move it away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
-// mayPostdateDoneFile ignores unmodified files that were already copied, since no new marker file will be written for them.
+// mayPostdateDoneFile reports whether e may have been written after its marker file, and so may still be incomplete. It
+// returns false for a file that was already copied and has not changed, since the sender will not write a new marker
+// file for it.
 func (f feed) mayPostdateDoneFile(e *Entry, doneFile *File) bool {
 	return f.deliverer.mayPostdateDoneFile(e, doneFile) && (!e.hasSyncedSource() || e.modifiedSinceCopy())
 }

@@ -12,8 +12,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A sync's state is saved at every step, so it cannot include 200,000 paths or checksums. Long lists are stored separately, once,
-// and referenced by name. They are loaded before the sync runs or is updated. Each batch of files gets only the part it needs.
+// A sync's state is saved at every step, so it cannot include a list of, say, 200,000 paths or checksums. Long lists
+// are instead stored once, separately, and referenced by name. They are loaded before the sync runs or is updated. Each
+// batch of files receives only the part that it needs.
 
 // Size limits for path and checksum lists.
 const (
@@ -21,7 +22,7 @@ const (
 	maxListBytes = 48 << 20
 )
 
-// List is an immutable list of sorted selected paths and expected checksums.
+// List is an immutable, sorted list of the paths to sync, along with their expected checksums.
 type List struct {
 	Files     []string
 	Checksums map[string]content.Checksum
@@ -128,7 +129,8 @@ func (s *Spec) ForPage(entries []Entry, rules *Rules) *Spec {
 			kept[listed[i]] = true
 		}
 	}
-	// An empty list would select every file, and one that the patterns exclude entirely would be rejected.
+	// Always keep the first path and one that the patterns allow, because an empty list would select every file, and a
+	// list that the patterns exclude entirely would be rejected.
 	keepFirstWith("")
 	if i := slices.IndexFunc(listed, rules.Filter.Leaves); i >= 0 {
 		kept[listed[i]] = true

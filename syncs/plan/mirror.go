@@ -60,7 +60,7 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 	case !exact && r.Mode(s.Mode, d.Mode, was) != d.Mode:
 		e.reopen(Stat, s, d, was)
 	case e.Synced.Verified != r.checksumID(e.Path):
-		// The file was verified against a checksum that the user has since removed.
+		// The user has removed the file's expected checksum, so forget that the file was verified against it.
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
 	}
@@ -97,7 +97,8 @@ func (r *Rules) metadataMatches(s, d *content.Version) bool {
 	if s.MD5() != "" || d.MD5() != "" {
 		return s.MD5() == d.MD5()
 	}
-	// A bucket lists the upload time instead of the modification time, so equal times would be a coincidence.
+	// Bucket listings report the upload time rather than the modification time, so matching times would only be a
+	// coincidence.
 	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
 		return false
 	}
@@ -184,7 +185,7 @@ func sameExceptCtime(was, now *content.Version) bool {
 
 // protectedFromDeletion reports whether a file that exists only at the destination must be kept.
 func (r *Rules) protectedFromDeletion(e *Entry) bool {
-	// A marker file that the sync did not write may belong to files that the filter excludes.
+	// Keep a marker file that the sync did not write, because it may cover files that the filter excludes.
 	if r.Filter.Done.Matches(e.Path) && !r.DeleteExcluded {
 		return e.Synced == nil && r.Filter.Restricts()
 	}
@@ -218,7 +219,8 @@ func (mirror) mayPostdateDoneFile(*Entry, *File) bool { return false }
 func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e.Outcome == Skipped:
-		// A file skipped by --if-exists skip will never be copied. Count it as copied, or its marker file would wait forever.
+		// A marker file such as _SUCCESS is copied only after all the files that it covers. A file skipped by
+		// --if-exists skip will never be copied, so count it as copied, or the marker file would wait forever.
 		return fileArrived
 	case !e.IsInSync() || e.Synced == nil:
 		return fileNotCopied

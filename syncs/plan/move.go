@@ -31,7 +31,8 @@ func (m move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned 
 	return last, planned
 }
 
-// decideAbsent retries an interrupted removal, which may have left the source file under a temporary name.
+// decideAbsent handles a file that is missing from the source. It retries any interrupted removal, which may have left
+// the file under a temporary name.
 func (move) decideAbsent(_ *Rules, e *Entry) {
 	if e.Synced.AllowsRemoval() {
 		e.Succeed(Unchanged, e.Synced)
@@ -41,7 +42,8 @@ func (move) decideAbsent(_ *Rules, e *Entry) {
 	e.ignore()
 }
 
-// decidePresent never relies on size and modification time alone, because the source is about to be deleted.
+// decidePresent chooses the action for a file that exists at the source. It never relies on size and modification time
+// alone, because the source is about to be deleted.
 func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	s := e.Source
 	delivered := r.Delivered(e)
@@ -99,15 +101,17 @@ func (move) finalSteps(s *Spec) []Step {
 	case s.DoneFile == "":
 		return []Step{StepRemove}
 	case s.AwaitsEvents():
-		// The recipient waits for a notification, which must include the marker files, so copy them first.
+		// The recipient waits for a notification, which is sent while the sources are being removed and must list the
+		// marker files too. So copy the marker files first.
 		return []Step{StepCopyDone, StepRemove, StepRemoveDone}
 	}
-	// The recipient may take the copies as soon as it sees the marker file, and a source is removed only while its copy exists.
-	// Remove the sources first.
+	// The recipient may take the copies as soon as it sees the marker file, and a source can be removed only while its
+	// copy exists. So remove the sources before copying the marker files.
 	return []Step{StepRemove, StepCopyDone, StepRemoveDone}
 }
 
-// planRestore schedules renaming a source file back to original after an interrupted removal left it under a temporary name.
+// planRestore handles a source file that an interrupted removal left under a temporary name, by planning to rename it
+// back to its original name.
 func (p *planner) planRestore(path, original string) {
 	if !p.rules.Filter.SelectsPath(original) {
 		return
@@ -118,7 +122,8 @@ func (p *planner) planRestore(path, original string) {
 			continue
 		}
 		e.Synced = earlier.Synced
-		// The file may already have been copied. Restoring it could give it a new name and copy it twice, so wait until that is known.
+		// Do not restore the file until it is known whether it was copied. Restoring may give it a different name,
+		// which would cause it to be copied a second time.
 		if earlier.Synced == nil {
 			e.Action = NoAction
 		}
@@ -126,7 +131,9 @@ func (p *planner) planRestore(path, original string) {
 	p.add(e)
 }
 
-// rememberUnremoved keeps an entry until the listing has passed its temporary name, which starts with the entry's path.
+// rememberUnremoved saves the entry of a file whose removal may have been interrupted, in case the file appears later
+// in the listing under a temporary name. That name starts with the entry's path, so saved entries are dropped once the
+// listing has moved past that prefix.
 func (p *planner) rememberUnremoved(last *Entry) {
 	for n := len(p.unremoved); n > 0 && !strings.HasPrefix(last.Path, p.unremoved[n-1].Path); n-- {
 		p.unremoved = p.unremoved[:n-1]

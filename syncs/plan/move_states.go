@@ -22,8 +22,8 @@ import (
 type sourceState uint8
 
 const (
-	// sourceWaiting indicates that the file has not been copied yet. A copy made by an ordinary sync does not count,
-	// since it was not verified.
+	// sourceWaiting indicates that the file has not been copied yet. A copy made by a sync with neither --remove-source
+	// nor --outbox does not count, since it was not verified.
 	sourceWaiting sourceState = iota
 	// sourceCopied indicates that the file was copied but the copy is not verified yet.
 	sourceCopied
@@ -37,8 +37,8 @@ const (
 	sourceRemoved
 )
 
-// removalRules specifies, for each state, whether the source may be removed and what must be checked first. With --outbox,
-// needsCopy does not apply.
+// removalRules specifies, for each state, whether the source may be removed. needsProof means that the copy must be
+// verified first. needsCopy means that the copy must still exist, which is not required with --outbox.
 var removalRules = [...]struct{ allowed, needsProof, needsCopy bool }{
 	sourceWaiting:   {},
 	sourceCopied:    {allowed: true, needsProof: true, needsCopy: true},
@@ -72,7 +72,7 @@ func (s *Synced) state() sourceState {
 
 func (s *Synced) isArrival() bool { return s != nil && s.Arrived != 0 }
 
-// ArrivedIn reports whether the given run of a move or feed delivered the file.
+// ArrivedIn reports whether the file was delivered by the given run of a sync with --remove-source or --outbox.
 func (e *Entry) ArrivedIn(run int64) bool { return e.Synced.isArrival() && e.Synced.Arrived == run }
 
 // AllowsRemoval reports whether the source file may be removed. s may be nil.
@@ -81,8 +81,8 @@ func (s *Synced) AllowsRemoval() bool { return removalRules[s.state()].allowed &
 // CopyMayBeGone reports whether the recipient may have picked up the copy, in which case a missing copy is not an error.
 func (r *Rules) CopyMayBeGone(e *Entry) bool {
 	terms := removalRules[e.Synced.state()]
-	// The Announced flag is set before the notification is sent, so it proves nothing until the next run. Marker files are an
-	// exception, because they are removed only after all notifications are sent.
+	// The Announced flag is set before the notification is actually sent, so it cannot be trusted until the next run.
+	// Marker files are an exception, because they are removed only after all notifications are sent.
 	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path)
 	return terms.allowed && (r.Outbox || (!terms.needsCopy && eventEnded))
 }
@@ -95,8 +95,8 @@ func (r *Rules) Delivered(e *Entry) bool {
 	return r.CopyMayBeGone(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
-// MustLookAtCopy reports whether the copy must be checked before the source is removed. Once the recipient may have picked up a
-// verified copy, checking it is pointless: another file may now have its name.
+// MustLookAtCopy reports whether the copy must be checked before the source is removed. There is no point in checking a
+// verified copy that the recipient may have picked up, because a different file may have taken its name.
 func (r *Rules) MustLookAtCopy(e *Entry) bool {
 	return !r.CopyMayBeGone(e) || !e.Synced.Proven || e.ArrivedIn(r.Run)
 }

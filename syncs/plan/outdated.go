@@ -9,8 +9,8 @@ import (
 
 // This file detects stale listings, such as a cached index page that shows deleted files or old sizes.
 
-// MayListAgain reports whether it is safe to repeat the sync immediately. It is not if a file that keeps changing would fail or
-// overwrite its backup, or if every file would be uploaded again.
+// MayListAgain reports whether it is safe to repeat the sync immediately. It returns false if a repeat could make a
+// frequently changing file fail or overwrite its own backup, or would upload every file again.
 func (s *Spec) MayListAgain() bool {
 	overwritesBackups := (s.BackupDir != "" || s.BackupSuffix != "") && !strings.Contains(s.BackupSuffix, timeVariable)
 	return !s.DeliversOnce() && s.IfExists != request.IfExistsFail && !overwritesBackups && !s.Rewrites()
@@ -34,7 +34,8 @@ func (r *Rules) planSizeCheck(e, last *Entry) {
 	}
 }
 
-// CheckSize records a warning in e if the listing or the downloaded file appears to be stale. was may be nil.
+// CheckSize records a warning in e if the listing or the downloaded file appears to be stale. The was parameter is the
+// previously synced state, or nil.
 func (r *Rules) CheckSize(e *Entry, was *Synced) {
 	check := e.SizeCheck
 	if check == nil || !e.IsInSync() {
@@ -50,7 +51,8 @@ func (r *Rules) CheckSize(e *Entry, was *Synced) {
 	repeated := check.Contradicted && was != nil && was.Source.Size == sent.Size
 	// If the file is older than the previous copy, the server probably redirected to an outdated mirror.
 	reverted := was != nil && !sent.ModTime.IsZero() && was.Source.NewerThan(sent)
-	// If the source cannot be listed again, assume that a larger file was appended to and that a smaller file is wrong.
+	// If the sync cannot be repeated with a fresh listing, judge by the size alone. A file that is larger than listed
+	// was probably appended to, but a smaller one is probably wrong.
 	unexplained := !r.MayListAgain && sent.Size < check.Listed
 	if repeated || reverted || unexplained {
 		e.Err = errcode.Errorf(errcode.SizeMismatch, "size mismatch: server listed %d bytes but sent %d", check.Listed, sent.Size)

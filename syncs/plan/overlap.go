@@ -40,7 +40,8 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 	return sameStore && overlap(a.Place, b.Place) && !(apart && sameNamespace)
 }
 
-// sparesSubfolder reports whether s never deletes the files that inner writes to a subfolder of s's destination.
+// sparesSubfolder reports whether s is guaranteed not to delete the files that another sync, inner, writes to a
+// subfolder of its destination.
 func (s *Spec) sparesSubfolder(inner *Spec, folder string) bool {
 	selection := s.Filter.Compile()
 	excluded := selection.SkipsFolder(folder) && !s.DeleteExcluded
@@ -58,7 +59,8 @@ func (s *Spec) NestedDestination() string {
 	if folder == "" || s.Delete != "" || !s.Template.OnOneServer() {
 		return ""
 	}
-	// Files in the destination are also source files, so they may be overwritten only if the user excluded them.
+	// The destination is inside the source, so overwriting a file there would modify the source. Allow that only if the
+	// user excluded the folder.
 	mustExclude := s.IfExists == request.IfExistsOverwrite || s.listsPathIn(folder)
 	if selection := s.Filter.Compile(); mustExclude && !selection.SkipsFolder(folder) {
 		return ""
@@ -91,7 +93,7 @@ func (s *Spec) NestedBackups() string {
 	return pathWithin(s.Template.Destination.Place, place.Of(s.BackupDir))
 }
 
-// Nested reports whether the source safely contains the destination, or vice versa.
+// Nested reports whether one of the source and destination folders is inside the other in a way that is safe to sync.
 func (s *Spec) Nested() bool { return s.NestedDestination() != "" || s.NestedSource() != "" }
 
 // MayEnter reports whether path could resolve into folder on a file system that ignores case, Unicode

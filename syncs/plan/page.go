@@ -10,7 +10,8 @@ import (
 // slowPage is how long to wait for a slow listing before starting to copy the files found so far.
 const slowPage = 700 * time.Millisecond
 
-// PageIsDue reports whether a partly filled page has waited long enough to be flushed. Later pages wait longer.
+// PageIsDue reports whether a partly filled page of the plan has waited long enough for a slow listing, so that its
+// files should start copying now. The timeout grows with the number of earlier pages.
 func PageIsDue(earlier int64, age time.Duration) bool {
 	return age >= slowPage*time.Duration(1+min(earlier, 10))
 }
@@ -27,8 +28,8 @@ func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 }
 
 // MustBeApart reports whether the caller must verify that the source and destination are different folders before
-// moving the page's files. If they were the same, each file would be mistaken for its own copy and deleted. checked is
-// set if an earlier run verified this.
+// moving the page's files. If they were the same, each file would be mistaken for its own copy and deleted. The checked
+// parameter reports whether an earlier run already verified this.
 func (p *Page) MustBeApart(checked bool) bool {
 	return slices.ContainsFunc(p.Entries, func(e Entry) bool {
 		mayMove := e.Action != NoAction || e.Outcome == Unstable || e.Outcome == Adopted

@@ -106,7 +106,8 @@ func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) 
 	return Undecided, nil
 }
 
-// CheckListed returns an error if requesting a relative path could reach a different file than the listed one.
+// CheckListed returns an error if a request for a listed path could resolve to a different file than the one that was
+// listed.
 func CheckListed(scheme place.Scheme, path string) *errcode.Error {
 	if strings.Contains(path, "\x00") {
 		return errcode.Errorf(errcode.PathInvalid, "path contains a NUL byte")
@@ -114,5 +115,5 @@ func CheckListed(scheme place.Scheme, path string) *errcode.Error {
 	return checkPathFor(scheme, path)
 }
 
-// NormalizeFilter validates and sorts the filter of a spec that is not persisted.
+// NormalizeFilter validates and sorts a spec's filter. It is for specs that are not persisted.
 func (s *Spec) NormalizeFilter() *errcode.Error { return normalizeLists(s) }

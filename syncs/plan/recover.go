@@ -25,8 +25,9 @@ func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 		foreign.Differed = true
 		return &foreign
 	}
-	// The process crashed after writing the copy but before recording it. The source may have changed since without changing its
-	// size or time, so record its version as unknown to force a content comparison. See TestUnrecordedCopyIsNotAdoptedByTime.
+	// The process crashed after writing the copy but before recording it. The source may have been modified since then
+	// in a way that kept its size and time, so record its version as unknown to force a content comparison. See
+	// TestUnrecordedCopyIsNotAdoptedByTime.
 	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknownSource(last.Source.Kind), Destination: *found}}
 	r.inheritFailure(e, last)
 	return e
@@ -47,7 +48,7 @@ func (e *Entry) isUnfinished() bool {
 
 func (e *Entry) foundOtherFile() bool { return e.Err != nil && e.Err.Code == errcode.DestExists }
 
-// MayHaveWritten reports whether found, which may be nil, could be the result of copying e.
+// MayHaveWritten reports whether the file found at the destination could be the result of copying e. found may be nil.
 func (e *Entry) MayHaveWritten(found *content.Version) bool {
 	if found == nil || !mayBeEqual(e.Source, found) || (e.Destination != nil && resembles(e.Destination, found)) {
 		return false
@@ -56,7 +57,7 @@ func (e *Entry) MayHaveWritten(found *content.Version) bool {
 	return !bothLocal || e.Source.ModTime.Sub(found.ModTime).Abs() <= coarsestTime
 }
 
-// carryOver returns the state to keep for a path that this run skips. last may be nil.
+// carryOver returns the state to keep for a path that this run skips. The previous entry, last, may be nil.
 func (r *Rules) carryOver(last *Entry) (e Entry, keep bool) {
 	if last == nil {
 		return e, false

@@ -22,7 +22,7 @@ type Users struct {
 	Destination string `record:"destination_user"`
 }
 
-// Users returns the users that access the source and destination of t.
+// Users returns the identities with which the source and destination of t are accessed.
 func (r Remotes) Users(t *request.Spec) Users {
 	return Users{userOf(t.Source, r.Source), userOf(t.Destination, r.Destination)}
 }

@@ -30,9 +30,10 @@ type CompareMode uint8
 
 // CompareMode values.
 const (
-	// CompareIfCheaper copies a file without comparing it if the comparison would cost as much as the copy.
+	// CompareIfCheaper skips the comparison and simply copies the file if comparing would cost as much as copying.
 	CompareIfCheaper CompareMode = iota
-	// CompareOrFail fails a file that cannot be compared. It is used when the destination must not simply be overwritten.
+	// CompareOrFail reports an error for a file that cannot be compared. It is used when the destination must not
+	// simply be overwritten.
 	CompareOrFail
 	// CompareOrOverwrite overwrites a file that cannot be safely compared.
 	CompareOrOverwrite
@@ -71,7 +72,7 @@ const (
 // Follows reports whether the sync copies link targets.
 func (m LinkMode) Follows() bool { return m == LinksFollow || m == LinksFollowAll }
 
-// ClockMargin is the assumed maximum lag of a server's clock if the server does not report its time.
+// ClockMargin is how far behind a server's clock is assumed to be, at most, when the server does not report its time.
 const ClockMargin = time.Minute
 
 // Rules holds the settings and context for a single execution of a sync.
@@ -84,14 +85,14 @@ type Rules struct {
 	Rewrites bool
 	// MayListAgain allows repeating the sync if the source listing is stale.
 	MayListAgain bool
-	// IfExists applies to a destination that differs from its source. The zero value overwrites.
+	// IfExists specifies what to do if a destination file differs from its source. The zero value overwrites it.
 	IfExists request.IfExists
 	Delete   DeleteMode
 	Links    LinkMode
 	// Backups keeps replaced and deleted files. BackupsInPlace is set if they stay in the same folder, with a
 	// suffix.
 	Backups, BackupsInPlace bool
-	// Folders is set if the destination has real folders, unlike a bucket, so the files "a" and "a/b" cannot
+	// Folders is set if the destination has real folders, unlike a bucket. In that case the files "a" and "a/b" cannot
 	// both exist.
 	Folders bool
 	// Hashes is set if the source's ETags are hashes of the content.
@@ -106,7 +107,7 @@ type Rules struct {
 	Checksums map[string]content.Checksum
 	// Submission records when the sync was requested, which limits what it may overwrite or delete after a delay.
 	Submission Submission
-	// Run counts the executions of this sync, starting at 1. Started is when the current one began.
+	// Run is the sequence number of the current run, starting at 1. Started is when it began.
 	Run     int64
 	Started time.Time
 	// Partial is set if only explicitly requested paths are synced.
@@ -125,8 +126,8 @@ type Rules struct {
 	Now       func() time.Time
 }
 
-// Decide chooses the action for path. source, destination and last (the previous run's entry) are nil if absent. keep is false if
-// there is nothing to record.
+// Decide chooses the action for path, given its source and destination versions and the previous run's entry, each of
+// which is nil if absent. keep is false if there is nothing to record.
 func (r *Rules) Decide(path string, source, destination *content.Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
@@ -197,8 +198,8 @@ func (r *Rules) MayHide(path string) bool {
 	return hidesDots && (strings.HasPrefix(path, ".") || strings.Contains(path, "/."))
 }
 
-// placeholderVersion returns a placeholder for a destination file that the listing may have omitted. Every action must
-// first query the server for the real version.
+// placeholderVersion returns a stand-in version for a destination file that the listing may have omitted. The real
+// version must be fetched from the server before acting on the file.
 func placeholderVersion(e *Entry) *content.Version {
 	switch {
 	case e.Source != nil:
@@ -252,19 +253,22 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 	return synced
 }
 
-// seen returns the time at which the server reported v, or a lower bound if that is unknown.
+// seen returns the time at which the server reported v, for deciding whether the file had only just been modified. If
+// the exact time is unknown, it returns a lower bound.
 func (r *Rules) seen(v *content.Version) time.Time {
 	switch {
 	case !v.Seen.IsZero():
 		return v.Seen
 	case v.ETag == "":
-		// [content.Version.Stable] already allows for clock skew if there is no ETag.
+		// Do not subtract ClockMargin here. For a version without an ETag, [content.Version.Stable] already allows for
+		// clock skew.
 		return r.Started
 	}
 	return r.Started.Add(-ClockMargin)
 }
 
-// setLastingOutcome sets the outcome without a run number, so that the entry is not saved again in every run.
+// setLastingOutcome sets an outcome that is likely to repeat in later runs, such as Skipped. It omits the run number,
+// so that the entry stays the same and is not saved again in every run.
 func (e *Entry) setLastingOutcome(outcome Outcome) {
 	e.Outcome = outcome
 	e.Run = 0
@@ -300,9 +304,9 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	}
 	if err := r.CheckPath(e.Path); err != nil {
 		if s.Size != 0 && !r.Backups {
-			// Suppose "a" was renamed to "a:b", which the destination rejects. Deleting "a" would leave no copy, so report a regular
-			// failure, which blocks deletions. Empty or backed-up files lose nothing. See
-			// TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy.
+			// Suppose "a" was renamed to "a:b", a name that the destination rejects. Deleting "a" would leave no copy,
+			// so report a regular failure, which blocks deletions. This is unnecessary if the file is empty or backups
+			// are enabled. See TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy.
 			err.Reason = ""
 		}
 		e.Fail(err)
@@ -319,7 +323,8 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		}
 	case !r.checkStable(e):
 		e.Outcome = Unstable
-		// Omit the run number, or the entry would change and be saved again in every run.
+		// Do not record the run number. A file may keep changing for many runs, and its entry would otherwise have to
+		// be saved again in each of them.
 		e.Run = 0
 	default:
 		r.policy().decidePresent(r, e, exact)
@@ -345,8 +350,8 @@ func (r *Rules) skips(v *content.Version) bool {
 	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
 }
 
-// MayHideFolder reports whether v is a skipped symlink that the filter excludes by name but that could lead to matching files, as
-// with --include '*.csv'. The caller should then check whether it points to a folder.
+// MayHideFolder reports whether v is a skipped symlink whose name does not match the filter, but which could point to a
+// folder with matching files, as with --include '*.csv'. If so, the caller should check whether it points to a folder.
 func (r *Rules) MayHideFolder(path string, v *content.Version) bool {
 	return v.Kind == content.Link && r.skips(v) && !r.Filter.SelectsPath(path) && !r.Filter.SkipsFolder(path+"/")
 }

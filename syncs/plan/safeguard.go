@@ -10,8 +10,8 @@ import (
 // PatternsField is the field name reported in errors about unsafe filter patterns.
 const PatternsField = "filter.patterns"
 
-// Destruction describes an operation that removes files: rm, a move, or a sync with --delete. The zero value
-// passes Check.
+// Destruction describes an operation that removes files: rm, a move, or a sync with --delete. Check accepts the zero
+// value.
 type Destruction struct {
 	// Root is set if the operation applies to the root of the local file system.
 	Root bool
@@ -21,8 +21,8 @@ type Destruction struct {
 	Patterns filter.Patterns
 }
 
-// Check rejects destructive operations that are probably mistakes, including patterns that cause only a
-// warning when copying.
+// Check rejects destructive operations that are probably mistakes. This includes suspicious patterns that would cause
+// only a warning in a plain copy.
 func (d Destruction) Check() *errcode.Error {
 	switch {
 	case d.Root:

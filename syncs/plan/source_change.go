@@ -17,15 +17,17 @@ type SourceChange struct {
 	SameSource       bool `record:"same_source"`
 	SourceMoved      bool `record:"source_moved"`
 	DestinationMoved bool `record:"destination_moved"`
-	// Predecessor is the name of the sync that this one replaces, until that sync is removed. The next fields are copied from it.
+	// Predecessor is the name of the sync that this one replaces. It is cleared once that sync is removed. Created,
+	// Index and Mounts hold that sync's creation time, index and mount points.
 	Predecessor string    `record:"predecessor"`
 	Created     time.Time `record:"predecessor_created"`
 	Index       Table     `record:"index"`
 	Mounts      []string  `record:"mounts"`
 	// PredecessorCanceled is set if the replaced sync was still running and had to be canceled.
 	PredecessorCanceled bool `record:"predecessor_canceled"`
-	// Files counts the files synced before the change, and Limit is how many files a run may delete without approval. While Pending is
-	// set, both belong to an earlier, unfinished change.
+	// Files is the number of files synced before the source changed. Limit is how many files a run may delete without
+	// approval. Both are computed when the change is applied, so while Pending is set they describe the previous
+	// change, if any.
 	Files int64 `record:"files"`
 	Limit int64 `record:"limit"`
 }
@@ -36,18 +38,22 @@ func (c *SourceChange) BlocksRuns() bool { return c != nil && (c.Pending || c.Pr
 // MovesDestination reports whether the destination's server or user changed. c may be nil.
 func (c *SourceChange) MovesDestination() bool { return c != nil && c.DestinationMoved }
 
-// Applied returns c marked as applied, with a new deletion limit. files is the number of previously synced files.
+// Applied returns a copy of c for use once the saved state has been updated for the new source. It sets the number of
+// files that a run may delete without approval. files is the number of previously synced files.
 func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 	switch {
 	case c.DestinationMoved && spec.Delete == DeleteAll:
-		// The user never agreed to delete the files at the new destination.
+		// The destination has changed, and the user never agreed to delete the files there, so require approval for any
+		// deletion.
 		c.Limit = 0
 	case c.Files == 0:
-		// If most files are missing from the new source, the user may have meant to merge the two sources.
+		// Require approval if most files are missing from the new source, because the user may have meant to merge the
+		// two sources.
 		c.Limit = files / 2
 	case files > c.Files:
-		// The destination holds files from several sources, such as photos and music. Either may be less than half of the total, so any
-		// deletion needs approval. See syncactor's TestSyncsThatFillOneFolderDoNotDeleteEachOthersFiles.
+		// The destination holds files from several sources, such as photos and music. One source may account for less
+		// than half of the files, so require approval for any deletion. See syncactor's
+		// TestSyncsThatFillOneFolderDoNotDeleteEachOthersFiles.
 		c.Limit = 0
 	default:
 		c.Limit = min(c.Limit, files/2)
@@ -69,8 +75,8 @@ func (c *SourceChange) approvalReason(deletions int64) string {
 		"to merge both sources into this folder, omit --delete", CountedFiles(deletions))
 }
 
-// SameDestination reports whether two normalized specs in one namespace write to the same folder, even if its
-// remote has moved.
+// SameDestination reports whether two normalized specs in the same namespace write to the same folder, even if the
+// address of its remote has changed.
 func (s *Spec) SameDestination(o *Spec) bool {
 	return SameFolder(s.Template.LocatedDestination(), o.Template.LocatedDestination())
 }

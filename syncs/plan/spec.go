@@ -52,7 +52,8 @@ type Spec struct {
 	IfExists  request.IfExists `option:"if_exists"`
 	Delete    DeleteMode       `option:"delete"`
 	MaxDelete MaxDelete        `record:",inline"`
-	// BackupDir is the URL of a folder on the destination's server for replaced and deleted files, or "".
+	// BackupDir is the URL of the folder in which to keep replaced and deleted files, or "". It must be on the same
+	// server as the destination.
 	BackupDir string   `option:"backup_dir"`
 	Links     LinkMode `option:"links"`
 	// Perms enables copying permission bits.
@@ -105,15 +106,18 @@ type Options struct {
 	AnyIndex bool `option:"any_index"`
 	// RemoveSource removes each source file after its copy is verified.
 	RemoveSource bool `option:"remove_source"`
-	// ArchiveDir is the URL of a folder on the source's server to move removed source files to, or "".
+	// ArchiveDir is the URL of a folder to which source files are moved instead of being deleted, or "". It must be on
+	// the same server as the source.
 	ArchiveDir string `option:"archive_dir"`
 	// RemoveSourceDirs also removes empty source folders, including the source itself.
 	RemoveSourceDirs bool `option:"remove_source_dirs"`
-	// Outbox treats a missing copy as picked up by another program, so it is not restored and a move may remove its source.
+	// Outbox indicates that another program picks up files from the destination. A missing copy is then not restored,
+	// and a move may still remove its source.
 	Outbox bool `option:"outbox"`
 	// DoneFile is the name pattern of the files, such as _SUCCESS, that mark other files as ready to copy. It may be empty.
 	DoneFile string `option:"done_file"`
-	// RequireListed makes it an error if any path in the file list is missing, rather than only if all are.
+	// RequireListed makes it an error if any path in the file list is missing. By default, it is an error only if all
+	// of them are.
 	RequireListed bool `option:"require_listed"`
 }
 
@@ -153,8 +157,8 @@ func (s *Spec) compareMode() CompareMode {
 	return CompareIfCheaper
 }
 
-// RewriteLabel is the label that makes a sync also copy unchanged files, to update their object headers. Headers cannot be
-// compared, because listings omit them and some cannot be read back.
+// RewriteLabel is the label that makes a sync copy even unchanged files, in order to update their object headers.
+// Changed headers cannot be detected, because listings omit them and some cannot be read back.
 const RewriteLabel = "godwit/rewrite"
 
 // Rewrites reports whether unchanged files are copied again to update their headers.
@@ -181,7 +185,8 @@ func (s *Spec) SameEnds(o *Spec) bool {
 	return !source && !destination
 }
 
-// MovedEnds reports whether the source and the destination changed location between from and to.
+// MovedEnds reports, separately for the source and the destination, whether the location differs between the two
+// templates.
 func MovedEnds(from, to *request.Spec) (source, destination bool) {
 	moved := func(a, b place.End) bool { return FolderOf(a) != FolderOf(b) || a.MovesBetween(from.Site, to.Site) }
 	return moved(from.LocatedSource(), to.LocatedSource()), moved(from.LocatedDestination(), to.LocatedDestination())
@@ -229,8 +234,8 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	}
 }
 
-// File returns the normalized spec for the transfer that copies e. It has no rate limit, and overwrites only if e has a
-// destination.
+// File returns the normalized spec for the transfer that copies e. The transfer has no rate limit, and may overwrite
+// the destination only if e records an existing file there.
 func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f := specForPath(s.Template, e.Path)
 	f.ID = namespace.Plain(id)
@@ -373,7 +378,8 @@ func writable(s place.Scheme) bool { return s.Lists && s.Removes && s.Writes != 
 // ShowsLinks reports whether listings for scheme s include symbolic links.
 func ShowsLinks(s place.Scheme) bool { return s.IsLocal() || (s.ServesFiles() && !s.OverHTTP()) }
 
-// mayDeleteSource reports whether s could delete its own source. It ignores endpoints, since two may refer to the same server.
+// mayDeleteSource reports whether s could delete its own source. It does not compare endpoints, since different
+// endpoints may refer to the same server.
 func mayDeleteSource(s *Spec) bool {
 	source := s.Template.Source.Place
 	destination := s.Template.Destination.Place

@@ -36,11 +36,12 @@ func normalizeMove(s *Spec) *errcode.Error {
 	return cmp.Or(normalizeReplacing(s), request.CheckMoveOptions(&s.Template, field))
 }
 
-// normalizeReplacing disables overwriting by default, because the destination may hold the only copy of a file.
+// normalizeReplacing makes a move or an outbox sync fail rather than overwrite an existing file by default, because the
+// destination may hold the only copy of that file.
 func normalizeReplacing(s *Spec) *errcode.Error {
 	switch {
 	case strings.Contains(s.BackupSuffix, timeVariable):
-		// Backups with a timestamp keep every replaced file, so overwriting loses nothing.
+		// Timestamped backups preserve every replaced file, so it is safe to overwrite.
 	case s.Update && s.IfExists == "":
 		return errcode.Invalid(errcode.Field, "update", "--update requires --if-exists overwrite for a move or an outbox")
 	default:
@@ -93,8 +94,9 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 		next.Outbox = next.Outbox && named("outbox")
 		next.RemoveSourceDirs = false
 	}
-	// Moves and ordinary syncs have different defaults for --if-exists. Keeping the old default could make a move overwrite the only
-	// copy of a file, or make an ordinary sync fail on every changed file.
+	// If the user did not choose --if-exists, reset it so that the default for the new kind of sync applies. Keeping
+	// the old default could make a move overwrite the only copy of a file, or make an ordinary sync fail on every
+	// changed file.
 	if (moves || next.Outbox || s.IsFeed()) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
 		next.IfExists = ""
 	}
@@ -117,13 +119,15 @@ func (s *Spec) mayHaveRecipient() bool {
 // may empty the destination when it is notified.
 func (s *Spec) AwaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }
 
-// MayRename reports whether s can move files by renaming them. It cannot with an archive, which needs a second copy.
+// MayRename reports whether s can move files by renaming them. It returns false if s has an archive folder, which
+// requires a second copy of each file.
 func (s *Spec) MayRename() bool {
 	return s.RemoveSource && s.ArchiveDir == "" && s.Template.MayRename()
 }
 
-// renamesFiles reports whether s renames files instead of copying them. If the recipient may empty the destination at any time, a
-// renamed file could be lost with no source to copy again. See TestMoveRenames, case "an inbox".
+// renamesFiles reports whether s renames files instead of copying them. Renaming is unsafe if the recipient may empty
+// the destination at any time, because a file could be lost with no source left to copy it from. See TestMoveRenames,
+// case "an inbox".
 func (s *Spec) renamesFiles() bool { return s.MayRename() && !s.AwaitsEvents() }
 
 // RenamesFolders reports whether s can move a whole folder with a single rename.

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Updated returns the normalized form of next, a copy of s with new values for the given API fields.
-// Dependent settings are adjusted.
+// Updated returns the normalized form of next, which must be a copy of s with new values for the given API fields. It
+// also adjusts any settings that depend on those fields.
 func (s *Spec) Updated(next Spec, fields []string) (Spec, *errcode.Error) {
 	named := func(field string) bool { return slices.Contains(fields, field) }
 	if e := s.updateMove(&next, named); e != nil {

@@ -9,20 +9,22 @@ import (
 // starting and finishing a batch takes multiple state store requests.
 const BatchesPerNode = 3
 
-// In a cluster, the pages at the start and end of a sync are split into smaller batches, so that short syncs use all
-// nodes and the nodes finish together. A batch's cost is measured in bytes.
+// In a cluster, the work at the start and end of a sync is split into smaller batches, so that short syncs use all
+// nodes and the nodes finish at about the same time. A batch's cost is measured in bytes.
 const (
 	// FileWork is the overhead of copying one file, expressed in bytes. minBatchWork is the minimum size of a batch.
 	FileWork     = 16 << 10
 	minBatchWork = 1 << 20
-	// Batches shrink as the sync nears its end. partsPerNode and maxPartsPerNode control how fast and how far.
+	// Batches get smaller as the sync nears its end. partsPerNode controls how quickly they shrink, and maxPartsPerNode
+	// limits how small they get.
 	partsPerNode    = BatchesPerNode + 1
 	maxPartsPerNode = 32
-	// Up to maxLookahead pages are buffered, for about lookaheadTime, to detect the end of the plan in time to split it evenly.
+	// Up to maxLookahead pages are buffered for about lookaheadTime, so that the end of the plan is seen early enough
+	// to split the remaining work evenly.
 	maxLookahead  = 64
 	lookaheadTime = slowPage
-	// Files smaller than tinyFile bytes are copied about as fast as they are listed, so the first initialPages pages of them are
-	// distributed immediately instead of being buffered.
+	// Files smaller than tinyFile bytes are copied about as fast as they are listed, so the first initialPages pages of
+	// such files are dispatched immediately instead of being buffered.
 	tinyFile     = 8 << 10
 	initialPages = 16
 )
@@ -64,7 +66,8 @@ func Split(pages iter.Seq2[*Page, error], nodes int, now func() time.Time) iter.
 type splitter struct {
 	nodes int64
 	held  []heldPage
-	// planned is the total cost of all pages so far. remaining is the part not yet assigned to a batch.
+	// planned is the estimated work, in bytes, of all pages planned so far. remaining is the part of it that is not yet
+	// assigned to a batch.
 	planned, remaining int64
 	released           int
 	ended              bool
@@ -118,7 +121,8 @@ func (s *splitter) batchWork(page *Page) int64 {
 		files := (pending.Files + s.nodes - 1) / s.nodes
 		return max(files*FileWork+pending.Bytes/s.nodes, minBatchWork)
 	}
-	// Until the listing ends, the total is unknown. Assume that it is half done.
+	// The remaining work is unknown until the listing ends. Until then, assume that as much remains as has been planned
+	// so far.
 	remaining := s.planned
 	if s.ended {
 		remaining = s.remaining

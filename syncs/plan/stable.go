@@ -23,7 +23,7 @@ func (r *Rules) SourceChanged(before, now content.Version) bool {
 	return before.Compare(&now) == content.Unequal
 }
 
-// grace returns how long the sync waits for a file that is almost old enough to count as stable. Without it, a sync
+// grace returns how long the sync waits for a file that has been unchanged for almost StableFor. Without it, a sync
 // whose interval equals StableFor would often just miss a file and postpone it for a whole interval.
 func (r *Rules) grace() time.Duration { return min(r.StableFor/4, maxGrace) }
 
@@ -35,7 +35,8 @@ func (r *Rules) StableIn(e *Entry) time.Duration {
 	return min(r.StableFor-r.Now().Sub(e.Observation.Since), r.grace())
 }
 
-// checkStable records the current version of the source file and reports whether it has been unchanged for (almost) long enough.
+// checkStable records the current version of the source file and reports whether it has been unchanged for long enough,
+// or nearly so.
 func (r *Rules) checkStable(e *Entry) bool {
 	if r.StableFor == 0 || e.hasSyncedSource() || r.Filter.Done.Matches(e.Path) {
 		e.Observation = nil

@@ -7,14 +7,15 @@ type Step string
 
 // The steps, in order.
 const (
-	// StepCopy plans and copies at the same time.
+	// StepCopy builds the plan and copies files concurrently.
 	StepCopy Step = "COPY"
 	// StepStable retries the files that were still being written.
 	StepStable Step = "STABLE"
 	// StepRetry retries failed entries.
 	StepRetry  Step = "RETRY"
 	StepDelete Step = "DELETE"
-	// StepUnblock retries the files that were blocked by a name conflict or a full disk until the deletions.
+	// StepUnblock runs after the deletions, and retries the files that failed because of a name conflict or a full
+	// disk.
 	StepUnblock Step = "UNBLOCK"
 	// StepRemove removes the source files that earlier steps copied.
 	StepRemove Step = "REMOVE"
@@ -49,7 +50,8 @@ func (s Step) HasWork(c *Counts) bool {
 // PrepareStep assigns the step's actions to entries and reports whether any changed.
 func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 	for i, e := range entries {
-		// A file can be unprocessed here only if the destination filled up. Mark it as failed so that its source is kept.
+		// A file that was never processed can reach the removal step only if the destination filled up. Mark it as
+		// failed so that its source is kept.
 		if step == StepRemove && !e.hasOutcome() {
 			entries[i].Fail(errNoSpace())
 			changed = true

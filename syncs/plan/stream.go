@@ -14,10 +14,10 @@ type File struct {
 	Version content.Version
 	// Absent is set if the path was looked up and does not exist.
 	Absent bool
-	// Original is the previous path of a source file renamed by an interrupted removal, or "".
+	// Original is the file's original path if an interrupted removal left it under a temporary name, or "".
 	Original string
-	// Err is set if the rest of the folder Path could not be listed. Path then ends in a slash, or is "" for
-	// the root. The listing may continue after that folder.
+	// Err is set if listing the folder at Path failed partway. In that case, Path ends in a slash, or is "" for the
+	// root. The listing may continue after that folder.
 	Err *errcode.Error
 }
 
@@ -72,7 +72,8 @@ func (l *listing) advance() {
 	}
 }
 
-// take consumes and returns the version at path, or nil. known is false if the listing failed there. Paths must be ascending.
+// take consumes and returns the version at path, or nil if there is none. known is false if path is in a folder that
+// could not be listed. Paths must be passed in ascending order.
 func (l *listing) take(path string) (v *content.Version, known bool) {
 	if l.head != nil && l.head.Path == path {
 		if !l.head.Absent {

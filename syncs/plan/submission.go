@@ -17,11 +17,12 @@ type Submission struct {
 	// Resumed is set if the sync restarted after a pause, a crash or a long outage. Brief errors do not count, or every
 	// failed request would make deletions require approval.
 	Resumed bool `record:"resumed"`
-	// FirstRun is the lowest [Entry.Run] of the files that were found to be in sync since this request.
+	// FirstRun is the lowest [Entry.Run] among the files found to be in sync since the user requested the sync.
 	FirstRun int64 `record:"first_run"`
 }
 
-// AfterWait returns s marked as delayed.
+// AfterWait returns s marked as having been delayed since the user requested it. A delayed sync must not destroy files
+// that were written after the request.
 func (s *Spec) AfterWait() *Spec {
 	if s.Submission.Delayed || s.Submission.Time.IsZero() {
 		return s
@@ -31,7 +32,8 @@ func (s *Spec) AfterWait() *Spec {
 	return &waited
 }
 
-// AfterFailure returns s marked as delayed if it has --retry-for. Other retries are too short to count as a delay.
+// AfterFailure is like [Spec.AfterWait], for a sync that is about to retry after an error. The sync counts as delayed
+// only if --retry-for is set, because ordinary retries are too short to matter.
 func (s *Spec) AfterFailure() *Spec {
 	if s.Template.RetryFor == 0 {
 		return s
@@ -52,7 +54,7 @@ func (r *Rules) protectLaterChanges(e, last *Entry) {
 	missing := e.Destination == nil && e.Synced != nil && e.Synced.Source.Compare(e.Source) != content.Unequal
 	switch {
 	case missing && (failedWith(errcode.DestEmptied) || (delivered && last.Outcome == Repaired)):
-		// Another program keeps removing the copy. Fail instead of sending it the same file on every retry.
+		// Another program keeps removing the copy. Fail rather than delivering the same file again on every retry.
 		e.Fail(errcode.Errorf(errcode.DestEmptied, "destination file disappeared twice; "+
 			"run the command again to copy it, or use 'godwit sync --outbox' if a program collects the files"))
 	case e.Destination == nil, e.Action != Copy:
@@ -61,7 +63,8 @@ func (r *Rules) protectLaterChanges(e, last *Entry) {
 	}
 }
 
-// OwnCopy returns the last synced state if the sync is certain that it wrote or adopted the destination file, and nil otherwise.
+// OwnCopy returns the last synced state if the destination file is certainly one that the sync wrote or found to be
+// identical, and nil otherwise.
 func (e *Entry) OwnCopy() *Synced {
 	s := e.Synced
 	if s == nil || s.Source == unknownSource(s.Source.Kind) || (s.isArrival() && s.Superseded) {
@@ -70,8 +73,8 @@ func (e *Entry) OwnCopy() *Synced {
 	return s
 }
 
-// Holds returns the reason that the deletions require approval, or "" if they do not. foreign is the number of files to delete
-// that the sync did not write or that were modified since.
+// Holds returns the reason that the deletions require approval, or "" if they do not. The foreign parameter is the
+// number of files to be deleted that the sync did not write or that have been modified since.
 func (o *Submission) Holds(foreign int64) string {
 	if !o.Resumed || foreign == 0 {
 		return ""

@@ -5,7 +5,7 @@ type PageRef struct {
 	Name string
 	// Last is the last path in the referenced pages.
 	Last string
-	// Pages is the number of entry pages referenced. It is 1 for a direct reference.
+	// Pages is the number of leaf pages that the reference covers. It is 1 for a direct reference.
 	Pages  int64
 	Counts Counts
 }
@@ -38,7 +38,8 @@ func (t Table) Last() string {
 	return t[len(t)-1].Last
 }
 
-// Untouched returns r with its counts cleared, for a page that a partial run keeps without reading it.
+// Untouched returns r with its counts cleared. A run that covers only some paths uses it for the pages that it keeps
+// without reading, so that their files are not counted in its totals.
 func (r PageRef) Untouched() PageRef {
 	r.Counts = Counts{}
 	return r

@@ -33,12 +33,12 @@ type planner struct {
 // openFolder is a folder whose content is being listed.
 type openFolder struct {
 	path string
-	// wanted is true if the folder is selected or one of its entries is removed. stays is true if the folder must be
-	// kept, for example because an entry remains.
+	// wanted is true if the folder is a candidate for removal, because it is selected or some of its entries are being
+	// removed. stays is true if it must be kept anyway, for example because it will not be empty.
 	wanted, stays bool
 }
 
-// list sends the folder's selected contents. If itself is true, it also sends the folder.
+// list lists the folder and sends each selected entry. The folder itself is included if requested.
 func (p *planner) list(ctx context.Context, itself bool) error {
 	tree := p.tree
 	opts := tree.ListOptions()
@@ -51,8 +51,8 @@ func (p *planner) list(ctx context.Context, itself bool) error {
 		if !p.folders {
 			return p.skipsFolder(name)
 		}
-		// An excluded folder prevents removing its parent, so it must be listed. In a bucket, a folder is visible only
-		// through its keys.
+		// Excluded folders must still appear in the listing, because they prevent removing their parent. Skip only
+		// their subfolders. In a bucket, skip nothing, since a folder is visible only through the keys inside it.
 		parent, _ := path.Split(strings.TrimSuffix(name, "/"))
 		return !tree.Scheme.HasBuckets() && p.skipsFolder(parent)
 	}
@@ -116,7 +116,7 @@ func (p *planner) add(ctx context.Context, info backend.Info, failure error) err
 	return p.send(info, failure)
 }
 
-// withinLimits applies the size and age limits. Unlike in a sync, an unknown value does not pass.
+// withinLimits applies the size and age limits. Unlike a sync, it rejects files whose size or age is unknown.
 func (p *planner) withinLimits(ctx context.Context, info backend.Info) (bool, error) {
 	within, known := p.filter.WithinLimits(p.now, &content.Version{Size: info.Size, ModTime: info.ModTime, Precision: info.Precision})
 	if known || info.Link || info.Special {
@@ -132,7 +132,8 @@ func (p *planner) withinLimits(ctx context.Context, info backend.Info) (bool, er
 	return within, nil
 }
 
-// note records in the innermost folder whether one of its entries is removed.
+// note records whether an entry of the current folder is removed or kept, which determines whether the folder itself
+// can be removed.
 func (p *planner) note(removed bool) {
 	switch last := len(p.open) - 1; {
 	case last < 0:
@@ -143,7 +144,7 @@ func (p *planner) note(removed bool) {
 	}
 }
 
-// leave pops the innermost folder and sends it if it is to be removed.
+// leave pops the current folder from the stack, and sends it if it should be removed.
 func (p *planner) leave() error {
 	folder := p.open[len(p.open)-1]
 	p.open = p.open[:len(p.open)-1]

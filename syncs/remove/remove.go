@@ -80,7 +80,7 @@ func inOrder(planned []backend.Info) [][]int {
 // remover removes the planned entries of a tree.
 type remover struct {
 	tree *filetree.Tree
-	// rules is [backend.Resolver.Rules], and may be nil.
+	// rules applies the access rules to a URL; see [backend.Resolver.Rules]. It may be nil.
 	rules   func(url string) *errcode.Error
 	pool    *filework.Pool
 	planned []backend.Info
@@ -88,7 +88,7 @@ type remover struct {
 	failures []*errcode.Error
 }
 
-// errChanged is the error for a file that changed after it was planned.
+// errChanged is the error for a file that changed after it was selected for removal.
 var errChanged = errors.New("not removed: file changed after it was listed; run the command again to remove it")
 
 // removeGroup removes the entries with the given indexes.
@@ -140,8 +140,8 @@ func (r *remover) checkPath(info backend.Info, name string) error {
 			return e
 		}
 	}
-	// The access rules follow symlinks, so a symlink is checked by its parent folder and against the node's hidden
-	// paths.
+	// The access rules follow symlinks, so they cannot be applied to a symlink itself. Check its parent folder instead,
+	// and check the path against the node's internal files separately.
 	if r.tree.Root.IsFolder() && r.tree.HiddenPart(info.Path) != "" {
 		return errcode.Errorf(errcode.PathDenied, "path contains godwit's state or keys, or belongs to another namespace")
 	}

@@ -19,9 +19,9 @@ type Selection struct {
 	At backend.Location
 	// Spec holds the filter and the listing options.
 	Spec plan.Spec
-	// Wildcard is a second filter. If it is not empty, At is a folder.
+	// Wildcard is an additional filter. If it is not empty, At must be a folder.
 	Wildcard filter.Filter
-	// Recursive allows At to be a folder, and includes the folders that become empty.
+	// Recursive allows At to be a folder, and also removes folders that become empty.
 	Recursive bool
 	// Busy is the retry policy for a busy or unavailable server.
 	Busy retry.Policy
@@ -91,8 +91,9 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 	return send(info, nil)
 }
 
-// lookUp describes the location without following a symlink. tree is the same location treated as a folder. A root is a
-// folder that can only be emptied: a bucket, a file root, or the top level of a remote or server.
+// lookUp describes the location without following symlinks. tree is the same location treated as a folder. It also
+// detects root folders, which can be emptied but not removed: a bucket, a file root, or the top level of a remote or
+// server.
 func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree *filetree.Tree) (info backend.Info, isRoot bool, err error) {
 	folder := backend.Info{Dir: true}
 	named := filetree.WithoutSlash(s.At)
@@ -123,7 +124,7 @@ func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree 
 	return info, false, err
 }
 
-// safeguard rejects removal from the root folder, and patterns that look like a mistake.
+// safeguard rejects removing files from the root folder, as well as patterns that look like mistakes.
 func (s Selection) safeguard(ctx context.Context, tree *filetree.Tree) error {
 	d := plan.Destruction{Root: tree.IsRoot(), Patterns: filter.Patterns{Filter: s.Spec.Filter, Removal: true}}
 	return retry.Do(ctx, s.Busy, func() error { return filetree.SafeguardPatterns(ctx, d, tree, nil, false) })

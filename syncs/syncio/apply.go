@@ -34,7 +34,7 @@ func (s *Syncer) Preview(ctx context.Context, entries []plan.Entry, hooks Hooks)
 // step is an applier method, or a function with the same signature.
 type step func(*applier, context.Context, *plan.Entry) error
 
-// applyEach executes a step for each entry accepted by selects.
+// applyEach calls do for each entry for which selects returns true.
 func (s *Syncer) applyEach(ctx context.Context, entries []plan.Entry, hooks Hooks, preview bool, selects func(*plan.Entry) bool, do step) error {
 	if hooks.Memory == nil {
 		hooks.Memory = backend.NewBufferPool(plan.LargeFile)
@@ -96,7 +96,7 @@ func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister)
 	return a
 }
 
-// try makes one attempt at a step.
+// try makes a single attempt to run do on the entry.
 func (a *applier) try(ctx context.Context, e *plan.Entry, do step) error {
 	copies := e.Action == plan.Copy
 	a.attributes.refusal = nil
@@ -180,8 +180,8 @@ func (a *applier) deliver(ctx context.Context, e *plan.Entry, write func(context
 	return a.apply(ctx, e)
 }
 
-// proveArrival calls [prover.proveArrival]. If the copy was corrupt, it also forgets the listed destination file, which
-// is gone.
+// proveArrival verifies a copy that was just made; see [prover.proveArrival]. If the copy was corrupt, it also forgets
+// the destination version from the listing, because that file no longer exists.
 func (a *applier) proveArrival(ctx context.Context, e *plan.Entry, pending plan.Entry, verified bool) error {
 	err := a.prover.proveArrival(ctx, e, pending, verified)
 	if errors.Is(err, filemove.ErrDamaged) {

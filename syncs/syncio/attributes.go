@@ -14,16 +14,18 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// attributeKeeper sets a copy's modification time and mode to match its source. An adopted file gets the time too, so
-// that later comparisons need not read it.
+// attributeKeeper sets a copy's modification time and mode to match its source. It also sets the time on an existing
+// file that is accepted as a copy, so that later comparisons need not read the file.
 type attributeKeeper struct {
 	*page
-	// refusal is the error from setting an outbox file's mode during this attempt, or nil.
+	// refusal is the error returned when this attempt tried to set the mode of a file delivered to an outbox, or nil.
+	// It is reported later, by reportRefusal.
 	refusal error
 }
 
-// keep sets the attributes of a file that already has the right content: the modification time, unless it is zero, and
-// the mode required by the rules. v is the file's current version, and keep returns its new version.
+// keep updates the attributes of a file that already has the right content. It sets the modification time, unless
+// modified is zero, and the mode required by the sync's rules. It takes the file's current version v and returns the
+// new version.
 func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination
 	switch {
@@ -68,7 +70,7 @@ func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Ver
 	return a.written(ctx, e.Path, v.Size)
 }
 
-// keepModeOnServer sets a server file's mode as required by the rules, masked by limit.
+// keepModeOnServer sets the mode of a remote file to the mode required by the sync's rules, masked by limit.
 func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *plan.Entry, v content.Version, limit fs.FileMode) (content.Version, error) {
 	x := a.destination
 	setter, ok := x.Backend.(backend.ModeSetter)
@@ -91,8 +93,8 @@ func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *plan.Entry, v
 	return v, nil
 }
 
-// reportRefusal fails an entry whose file was delivered to an outbox with the wrong mode. The entry keeps its delivery
-// record, or every run would deliver the file again. See TestOutboxReportsARefusedMode.
+// reportRefusal fails an entry whose file was delivered to an outbox but could not be given the right mode. The
+// delivery stays recorded, because otherwise every run would deliver the file again. See TestOutboxReportsARefusedMode.
 func (a *attributeKeeper) reportRefusal(e *plan.Entry) {
 	if a.refusal != nil && e.IsInSync() {
 		e.Fail(errcode.Errorf(errcode.Status, "the file was delivered, but %s", backend.AsError(a.refusal).Message))
@@ -104,14 +106,16 @@ func (a *attributeKeeper) reportRefusal(e *plan.Entry) {
 func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *plan.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination
 	setter, ok := x.Backend.(backend.TimeSetter)
-	// In a bucket, changing the time requires a copy and may create a new version, so an adopted object keeps its time.
+	// When an existing file is accepted as the copy, give it the source's time, but only on a file server. In a bucket,
+	// changing the time requires copying the object and may create a new version.
 	adopts := e.Synced == nil && x.Scheme.ServesFiles() && !modified.IsZero() && !v.SameTime(&content.Version{ModTime: modified})
 	updates := a.rules.MayReplace() && isNewTime(e, modified)
 	if !ok || !(adopts || updates) {
 		return v, nil
 	}
 	if v.ETag == "" {
-		// If another writer changed the file, setting the time would hide that from the next run.
+		// If another writer has modified the file, setting its modification time would hide the change from the next
+		// run.
 		if now, err := x.Stat(ctx, e.Path); err != nil || now == nil || !filetree.Matches(&v, now) {
 			return v, err
 		}
@@ -141,8 +145,8 @@ func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *plan.Entry, v
 	return now, nil
 }
 
-// copyAgain handles a copy that the server corrupted. It returns a temporary error, so that the next attempt copies the
-// file.
+// copyAgain is called when the server lost an object's content while setting its modification time. It resets the entry
+// and returns a temporary error, so that the next attempt copies the file again.
 func (a *attributeKeeper) copyAgain(ctx context.Context, e *plan.Entry) (err error) {
 	e.Synced = nil
 	e.Action = plan.Copy

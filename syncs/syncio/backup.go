@@ -25,7 +25,8 @@ type backupMaker struct {
 	backup *side
 }
 
-// Suffixes for a backup name that is already in use: by a folder when backing up a file, or vice versa.
+// These suffixes are appended to a backup name that is already taken: fileMark if a folder has the name needed for a
+// file, and folderMark in the opposite case.
 const (
 	fileMark   = "~file"
 	folderMark = "~folder"
@@ -34,8 +35,9 @@ const (
 // usualMaxName is the maximum name length on most file systems, in bytes.
 const usualMaxName = 255
 
-// backUp copies a destination file to its backup path. listed is its kind in the listing, and v is its current version.
-// If an earlier backup conflicts because a file became a folder or vice versa, both are kept.
+// backUp copies a destination file to its backup path. listed is the file's type according to the listing, and v is its
+// current version. If the path conflicts with an earlier backup because a file became a folder or vice versa, both
+// backups are kept.
 func (b *backupMaker) backUp(ctx context.Context, file string, listed content.Kind, v *content.Version) error {
 	path, err := b.backupPath(ctx, file, v)
 	if err != nil || path == "" {
@@ -86,8 +88,9 @@ func (b *backupMaker) backupPath(ctx context.Context, file string, v *content.Ve
 	return "", errcode.Errorf(errcode.NameCollision, "all backup names are in use; run the sync again later")
 }
 
-// besideObstacles returns path with a suffix added to each element that conflicts with an existing file or folder of
-// the other kind. In a bucket, it looks for conflicts only if taken reports that the path was rejected.
+// besideObstacles returns a variant of path that avoids conflicts with earlier backups. It adds a suffix to each
+// element that needs to be a folder but exists as a file, or vice versa. In a bucket, it looks for conflicts only if
+// taken is true, meaning that the server rejected the path.
 func (x *side) besideObstacles(ctx context.Context, path string, taken bool) string {
 	if x.Scheme.HasBuckets() && !taken {
 		return path

@@ -13,7 +13,7 @@ import (
 // comparison compares an entry's source and destination files.
 type comparison struct {
 	filecompare.Comparison
-	// source and destination are the versions to record. Reading a file updates its version.
+	// source and destination are the file versions to store in the index. Each is updated when its file is read.
 	source, destination content.Version
 }
 
@@ -53,8 +53,8 @@ func (c *comparison) downloaded() (bytes int64) {
 	return bytes
 }
 
-// onlyLocalCopyChanged reports whether the source is on a server and unchanged, and the copy is local. A hard link
-// snapshot or a chmod changes the version of every such copy.
+// onlyLocalCopyChanged reports whether the entry has an unchanged remote source and a local copy. The version of such a
+// copy can change while its content stays the same, for example after a chmod or a hard link snapshot.
 func (v *verifier) onlyLocalCopyChanged(e *plan.Entry) bool {
 	was := e.Synced
 	if was == nil || was.Recent || was.Superseded || v.source.Local != nil || v.destination.Local == nil {
@@ -63,8 +63,8 @@ func (v *verifier) onlyLocalCopyChanged(e *plan.Entry) bool {
 	return was.Source.Same(e.Source) || was.Source.SameListing(e.Source)
 }
 
-// comparisonWithRecord returns a comparison of a local copy with the recorded checksum. A file that was adopted by
-// modification time has no checksum, and is compared by time again.
+// comparisonWithRecord returns a comparison of a local copy against the checksum in the index. A file that was accepted
+// as a copy based on its modification time has no checksum, so it is compared by time again.
 func (v *verifier) comparisonWithRecord(e *plan.Entry) *comparison {
 	c := v.newComparison(e, evidence.Likely)
 	if e.Synced.HasCRC64 {
@@ -75,9 +75,9 @@ func (v *verifier) comparisonWithRecord(e *plan.Entry) *comparison {
 	return c
 }
 
-// comparisonAfterChange returns the comparison for files that were in sync and probably differ now, or whose declared
-// checksum is not verified. It does not request checksums from either side, and uses only those in the index and the
-// listings.
+// comparisonAfterChange returns a comparison for files that were in sync but have probably changed, or whose declared
+// checksum has not been verified. It uses only the checksums in the index and the listings, and does not request any
+// from the source or destination.
 func (v *verifier) comparisonAfterChange(e *plan.Entry) *comparison {
 	openSource, openDestination := v.openers(e)
 	c := &comparison{source: *e.Source, destination: *e.Destination}
@@ -96,8 +96,8 @@ func (v *verifier) comparisonAfterChange(e *plan.Entry) *comparison {
 	if stable && sameSource && c.Copy.Local {
 		c.Source.Add(declared, evidence.Computed)
 	}
-	// The declared checksum is verified only while the source is read. Do not add an ETag as evidence, because it could
-	// end the comparison without that read.
+	// The declared checksum is only verified when the source is read. Do not compare ETags, because they could decide
+	// the comparison without reading the source.
 	if v.rules.Unverified(e) {
 		return c
 	}
@@ -126,9 +126,9 @@ func md5Of(v *content.Version) content.Checksum {
 	return content.TagChecksum(v.ETag)
 }
 
-// acceptTimes lets equal modification times count as evidence, but only for a file that the sync has never handled.
-// After an interruption, for example, the destination may be a copy of a source that was rewritten within the same
-// second. A file that --compare size adopted from a listing also counts as never compared.
+// acceptTimes lets the comparison rely on equal modification times, but only if the sync has never compared or written
+// the file. Otherwise times can mislead: after an interruption, the destination may be a copy of a source that was
+// rewritten within the same second. A file that --compare size accepted from a listing alone counts as never compared.
 func (v *verifier) acceptTimes(e *plan.Entry, c *comparison) {
 	uncompared := e.Synced == nil || (e.Synced.Source.Coarse() && !e.Synced.HasCRC64)
 	if uncompared && !v.attempt.maybeWritten && !e.Differed && !v.rules.MayHide(e.Path) {

@@ -26,7 +26,7 @@ type copier struct {
 	newer     *newerCheck
 	memory    filecopy.Memory
 	learned   *learned
-	// alternate is [filecopy.Target.Alternate] for the next write.
+	// alternate selects which of the two temporary file names the next write uses; see [filecopy.Target.Alternate].
 	alternate bool
 	// keptAll is set if the copy has all the attributes of its source.
 	keptAll bool
@@ -153,7 +153,8 @@ func (c *copier) copyOnServer(ctx context.Context, e *plan.Entry) (copied bool, 
 	return true, nil
 }
 
-// copyDeclined continues the Copy action after beforeOpen declined the source.
+// copyDeclined continues the Copy action after the source was left unopened because it has changed or may be large. It
+// postpones a changed file, and otherwise prepares to copy the file as a large one.
 func (c *copier) copyDeclined(ctx context.Context, e *plan.Entry) error {
 	if c.isUnplanned(e, *c.reader.described) {
 		return c.stability.leaveUnstable(ctx, e, *c.reader.described)

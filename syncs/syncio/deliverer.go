@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// deliverer implements the parts of [policy] that are common to [feed] and [move]. It is more careful than [mirror],
-// because no later run repairs a copy. It never modifies the source.
+// deliverer implements the parts of [policy] that are common to [feed] and [move]. It checks more than [mirror] does,
+// because a bad copy is never repaired by a later run. It never modifies the source.
 type deliverer struct{}
 
 func (deliverer) isEmptied(_ *Lister, err *errcode.Error) bool {
@@ -34,24 +34,26 @@ func (deliverer) relist(ctx context.Context, source *side, paths []string) (*pla
 	return listing, nil
 }
 
-// hasLostCopies always returns true. A move forgets the files that it moved, and a feed's copies are collected by the
-// recipient, so there are no earlier copies that could show that the disk is still mounted.
+// hasLostCopies always returns true, so a destination that is no longer a mount point is treated as unmounted. There
+// are no earlier copies to show otherwise: a move keeps no record of the files it moved, and a feed's copies are
+// removed by their recipient.
 func (deliverer) hasLostCopies(*side, string, func(string) []plan.Entry) bool { return true }
 
-// watch returns an empty watch, because a move checks each copy before removing the source, and a feed's copies may
-// disappear at any time.
+// watch returns a FolderWatch that does nothing. A move already checks each copy before removing its source, and a
+// feed's recipient may remove copies at any time.
 func (deliverer) watch(*side) FolderWatch { return FolderWatch{} }
 
 func (deliverer) suggestDelete(string) string { return "" }
 
-// findPublished compares the content. A mirror trusts the run's token, but the token does not identify which source
-// version was copied, and a move must know that before it removes the source.
+// findPublished detects an interrupted attempt's copy by comparing content. A mirror relies on the token stored with
+// the copy instead, but the token does not identify which source version was copied, and a move must know that before
+// it removes the source.
 func (deliverer) findPublished(ctx context.Context, r *recovery, e *plan.Entry) error {
 	return r.findOwnCopy(ctx, e)
 }
 
-// postpone first looks for a copy of the planned version, which an interrupted attempt may have made. Otherwise that
-// copy would stay at the destination without an event to announce it.
+// postpone defers the entry to a later run, but first checks whether an interrupted attempt already copied the planned
+// version. Such a copy would otherwise stay at the destination without ever being reported in an event.
 func (deliverer) postpone(ctx context.Context, r *recovery, e *plan.Entry, now content.Version) error {
 	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == plan.NoAction {
 		return err
@@ -72,8 +74,8 @@ func (deliverer) awaitsWriter(ctx context.Context, source filemove.File) bool {
 func (deliverer) changedSince(ctx context.Context, p *pair, e *plan.Entry, opened content.Version) *content.Version {
 	scheme := p.source.Scheme
 	justChecked := scheme.ReadsUnchecked() && opened.Size <= backend.SmallFile
-	// A bucket always sends a single consistent version. For a small file on an SFTP or FTP server, the backend already
-	// made this check.
+	// There is no need to check whether the source changed during the read if it is in a bucket, which always sends a
+	// single consistent version, or is a small file on an SFTP or FTP server, which the backend has already checked.
 	if scheme.HasBuckets() || justChecked {
 		return nil
 	}
@@ -98,7 +100,7 @@ func (deliverer) endUncertain(ctx context.Context, v *verifier, e *plan.Entry, r
 	return v.existing(ctx, e, read)
 }
 
-// adoptFile makes the file durable, because it may soon be the only copy.
+// adoptFile flushes an existing destination file to stable storage, because it may soon be the only copy.
 func (deliverer) adoptFile(ctx context.Context, found filemove.File) error {
 	return filemove.Flush(ctx, found)
 }

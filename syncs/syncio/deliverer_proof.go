@@ -15,14 +15,15 @@ import (
 // prover verifies that a destination file of a move or feed is a copy of its source.
 type prover struct{ *page }
 
-// proofAttempts is the number of consecutive attempts to verify a new copy when errors are temporary. Retrying
-// immediately is preferable, because a later attempt at the entry cannot distinguish a corrupt copy from a copy of an
-// earlier version.
+// proofAttempts is the number of times to try verifying a new copy when errors are temporary. It is better to retry
+// immediately, because a later retry of the whole entry cannot tell a corrupt copy from a copy of an earlier source
+// version.
 const proofAttempts = 3
 
-// proveArrival verifies the copy that was just made for an entry, so that no event announces a corrupt file. If the
-// copy is corrupt or the error is temporary, it resets the entry to pending and returns the error, so that the entry is
-// retried. A missing or unreadable copy is not an error here; it is checked again before the source is removed.
+// proveArrival verifies the copy that was just made for an entry, so that a corrupt file is never reported as
+// delivered. If the copy is corrupt or verification fails temporarily, it resets the entry to pending and returns the
+// error so that the entry is retried. A missing or unreadable copy is not an error here; it is checked again before the
+// source is removed.
 func (p *prover) proveArrival(ctx context.Context, e *plan.Entry, pending plan.Entry, verified bool) (err error) {
 	if e.Synced == pending.Synced || !e.Synced.AllowsRemoval() || e.Synced.Proven {
 		return nil
@@ -69,8 +70,8 @@ func (p *prover) prove(ctx context.Context, e *plan.Entry, path string, verified
 	return nil
 }
 
-// checkCopy reports whether the state of the copy allows removing the source: either the copy exists and is verified,
-// or the recipient was allowed to collect it (see [plan.Rules.CopyMayBeGone]).
+// checkCopy reports whether it is safe to remove the source: either its copy exists and is verified, or the recipient
+// is allowed to have removed the copy (see [plan.Rules.CopyMayBeGone]).
 func (p *prover) checkCopy(ctx context.Context, e *plan.Entry, path string) (intact bool, err error) {
 	if !p.rules.MustLookAtCopy(e) {
 		return true, nil
@@ -92,8 +93,8 @@ func (p *prover) checkCopy(ctx context.Context, e *plan.Entry, path string) (int
 		return true, nil
 	}
 	switch err := p.prove(ctx, e, path, false); {
-	// The recipient may have collected the copy during verification. That is fine if the file is gone now. If a file is
-	// still there, its content differs, so the source is kept.
+	// The recipient may have removed the copy while it was being verified, which is fine. But if a file still exists at
+	// that path, its content differs from the source, so the source must be kept.
 	case errors.Is(err, filemove.ErrCopyLost) && mayBeGone:
 		now, err := p.destination.Stat(ctx, path)
 		return now == nil, err
@@ -121,7 +122,7 @@ func (deliverer) explainUnreadable(err error) error {
 // entry. After an error that affects all files, the remaining states are [plan.CopyUnknown].
 func (s *Syncer) LookAtCopies(ctx context.Context, entries []plan.Entry, selects func(*plan.Entry) bool) ([]plan.CopyState, error) {
 	states := make([]plan.CopyState, len(entries))
-	// Use scratch entries, so that a failed lookup does not mark the real entry as failed.
+	// Work on a copy of entries, so that a failed lookup does not mark the real entry as failed.
 	scratch := append([]plan.Entry{}, entries...)
 	proofs := prover{&page{pair: s.pair}}
 	err := s.execute(ctx, scratch, Hooks{}, selects, func(i int, e *plan.Entry, at *attempt) action {
@@ -145,8 +146,8 @@ func (s *Syncer) LookAtCopies(ctx context.Context, entries []plan.Entry, selects
 	return states, err
 }
 
-// hasCopy reports whether the entry's copy exists, so that an event may list it. If the source was removed, there is
-// nothing to compare with or copy again, so any file at the destination counts.
+// hasCopy reports whether the entry's copy exists and can therefore be listed in an event. If the source was already
+// removed, the copy can be neither compared nor redone, so any file at the destination path is accepted.
 func (p *prover) hasCopy(ctx context.Context, e *plan.Entry) (bool, error) {
 	if !e.Removed {
 		return p.checkCopy(ctx, e, e.Path)

@@ -38,9 +38,10 @@ func (v *arrivalVerifier) verify(ctx context.Context, e *plan.Entry) error {
 	}
 	e.Outcome = plan.Adopted
 	switch {
-	// The recipient collected the destination file after it was listed, and the new copy could get the same size and
-	// time. If the run were interrupted after the write, the next run would mistake the copy for the listed file, and
-	// no event would announce it. Leave the source to the next run, whose plan records that the name is free.
+	// The recipient removed the destination file after it was listed, and a new copy could end up with the same size
+	// and modification time. If this run were interrupted after writing it, the next run would mistake the copy for the
+	// old file and never report it in an event. Leave the file to the next run, whose plan will record that the name is
+	// unused.
 	case e.Destination == nil && v.copyMayLookListed(e):
 		e.Action = plan.NoAction
 		e.Outcome = plan.Unstable
@@ -69,8 +70,8 @@ func (v *arrivalVerifier) adopt(ctx context.Context, e *plan.Entry) error {
 	return v.verifier.compare(ctx, e, v.verifier.newComparison(e, evidence.Proof))
 }
 
-// copyMayLookListed reports whether a new copy could get the same size and time as the destination file in the plan's
-// listing.
+// copyMayLookListed reports whether a new copy could be mistaken for the destination file that was listed during
+// planning, because it would have the same size and modification time.
 func (v *arrivalVerifier) copyMayLookListed(e *plan.Entry) bool {
 	listed := v.attempt.listedDestination
 	if listed == nil || listed.Size != e.Source.Size || v.destination.Scheme.HasBuckets() {
@@ -79,8 +80,8 @@ func (v *arrivalVerifier) copyMayLookListed(e *plan.Entry) bool {
 	return listed.SameTime(e.Source) || v.rules.Now().Sub(listed.ModTime).Abs() <= listed.Precision
 }
 
-// compareWithDelivered finishes the entry if the source has the content that was already delivered. It chooses the Copy
-// action if the source was only appended to and may replace its copy.
+// compareWithDelivered finishes the entry if the source still has the content that was delivered earlier. If data was
+// only appended to the source and replacing the copy is allowed, it chooses the Copy action.
 func (v *arrivalVerifier) compareWithDelivered(ctx context.Context, e *plan.Entry) error {
 	was := *e.Synced
 	f, err := v.reader.openSource(ctx, e)

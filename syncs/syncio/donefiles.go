@@ -21,7 +21,7 @@ import (
 // maxCoveredFiles limits the number of paths that [Lister.WithDeliveries] adds.
 const maxCoveredFiles = 100_000
 
-// FindDoneFiles looks up done files at the source, including those that the filter excludes.
+// FindDoneFiles looks up the given done files (completion markers) at the source, even if the filter excludes them.
 func (l *Lister) FindDoneFiles(ctx context.Context, paths []string) (map[string]plan.File, error) {
 	unfiltered := *l
 	unfiltered.rules = &plan.Rules{}
@@ -46,8 +46,8 @@ func (l *Lister) ListSpan(ctx context.Context, span filter.Span) iter.Seq[plan.F
 	}
 }
 
-// WithDeliveries extends a sorted list of paths with their done files and all selected files that those done files
-// cover.
+// WithDeliveries extends a sorted list of paths with their done files (completion markers) and with every selected file
+// that those markers declare complete.
 func (l *Lister) WithDeliveries(ctx context.Context, paths []string) ([]string, error) {
 	pattern := l.rules.Filter.Done
 	var candidates []string
@@ -81,9 +81,9 @@ func (l *Lister) WithDeliveries(ctx context.Context, paths []string) ([]string, 
 	return slices.Compact(all), nil
 }
 
-// FailBlockedDoneFiles sets an error on each done file in found that a move could not copy because its name is taken at
-// the destination. Such a done file would stay at the source and mark the next data file with the same name as complete
-// while it is still being written.
+// FailBlockedDoneFiles sets an error on each done file (completion marker) in found that cannot be moved because its
+// name is taken at the destination. Such a marker would stay at the source, and the next data file with the same name
+// would appear complete while it was still being written.
 func (l *Lister) FailBlockedDoneFiles(ctx context.Context, found map[string]plan.File) error {
 	return l.policy.checkDoneFiles(ctx, l, found)
 }
@@ -107,7 +107,8 @@ func (deliverer) checkDoneFiles(ctx context.Context, l *Lister, found map[string
 	return nil
 }
 
-// checkRoom returns an error unless the done file is missing from the destination or is identical there.
+// checkRoom returns an error if the destination already has a file with the same name as the done file f but different
+// content.
 func (l *Lister) checkRoom(ctx context.Context, f, existing *plan.File) *errcode.Error {
 	if existing.Err != nil || existing.Absent {
 		return existing.Err

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// page holds the read-only state shared by all steps while a page's entries are executed.
+// page holds the read-only state that is shared while one batch of plan entries is executed.
 type page struct {
 	*pair
 	guard Guard
@@ -23,9 +23,9 @@ type page struct {
 	preview bool
 }
 
-// publishing returns the context for the requests that publish a file. If such a request were canceled, an outbox's
-// recipient could collect a file that the run has not recorded, and the file would be delivered again. So once ctx is
-// done, no new change starts, but a request in flight may still complete. See TestFeedModel in package syncactor.
+// publishing returns the context for requests that publish a file. Once ctx is done, the returned context blocks new
+// changes but lets a request in flight complete. If that request were canceled, the outbox's recipient could pick up a
+// file that the run has not recorded, and the file would be delivered twice. See TestFeedModel in package syncactor.
 func (p *page) publishing(ctx context.Context) (_ context.Context, done func()) {
 	if p.grace == nil || !p.rules.Outbox || ctx.Err() != nil {
 		return ctx, func() {}
@@ -44,7 +44,7 @@ func (p *page) publishing(ctx context.Context) (_ context.Context, done func()) 
 	}
 }
 
-// attempt holds the state of an attempt at an entry, other than the entry itself.
+// attempt holds the additional state needed while an entry is being processed.
 type attempt struct {
 	// item holds the connections.
 	item *filework.Item
@@ -76,8 +76,8 @@ func (p *pair) succeed(e *plan.Entry, source filetree.Digest, destination conten
 	e.Succeed(e.Outcome, synced)
 }
 
-// succeedUnread marks an entry as successful without reading the source. The object described by info holds this
-// version of the source or a later one, because an earlier attempt may have copied any version since the listing.
+// succeedUnread marks an entry as successful without reading the source. The object described by info may be a copy of
+// a later version than source, because an earlier attempt could have copied any version written since the listing.
 func (p *pair) succeedUnread(e *plan.Entry, source *content.Version, info backend.Info) {
 	synced := p.rules.InSync(*source, p.destination.Version(info))
 	synced.CRC64 = info.CRC64
@@ -92,8 +92,8 @@ func (p *pair) result(e plan.Entry, listed *content.Version, failure *errcode.Er
 	}
 	p.rules.MarkVerified(&e)
 	if e.Outcome == plan.Failed && e.Source != nil && listed != nil {
-		// The run retries failed entries. The retry must start from the listed version, not from the version in a
-		// rejected response.
+		// Restore the source version from the listing. The run retries failed entries, and a retry must not use a
+		// version taken from a response that was rejected.
 		e.Source = listed
 	}
 	return e

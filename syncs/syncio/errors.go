@@ -20,7 +20,8 @@ func (s *Syncer) explainRefusal(e *errcode.Error) *errcode.Error {
 	return &explained
 }
 
-// ConcernsRun reports whether a large file's final error, after all retries, would also fail every other file.
+// ConcernsRun reports whether err affects every file in the run. err is the error that a large file failed with after
+// all its retries.
 func (s *Syncer) ConcernsRun(ctx context.Context, err *errcode.Error) bool {
 	if s.AwaitsRoom(err) {
 		return false

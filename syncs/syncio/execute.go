@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Hooks let the caller control and observe the execution of a page. All fields are optional. An error from a hook stops
-// the page.
+// Hooks lets the caller control and observe the execution of a batch of entries. All fields are optional. An error from
+// a hook stops the batch.
 type Hooks struct {
 	// Concurrency is the maximum number of entries that use connections concurrently; 0 means [Syncer.Concurrency].
 	// Additional entries may be waiting for a local disk.
@@ -23,10 +23,10 @@ type Hooks struct {
 	Memory filecopy.Memory
 	// Resumed is true if an earlier call with these entries may have been interrupted.
 	Resumed bool
-	// Grace is canceled some time after the call's context. Until then, an outbox waits for the responses to requests
-	// that publish files.
+	// Grace is a context that is canceled some time after the call's own context. Until then, in-flight requests that
+	// publish files to an outbox are allowed to complete.
 	Grace context.Context
-	// Connection is called before an entry uses connections, and may block.
+	// Connection is called to acquire a connection slot before an entry makes any requests. It may block.
 	Connection func(ctx context.Context) (release func(), err error)
 	// Guard is called before each attempt to change the destination, and may block.
 	Guard Guard
@@ -34,7 +34,8 @@ type Hooks struct {
 	Transferred func(ctx context.Context, n int) error
 	// Outflow holds one meter per entry, which counts the bytes sent.
 	Outflow []outflow.Meter
-	// Waiting is called with one of the failed entries before the page waits to retry them.
+	// Waiting is called before the delay that precedes a retry of failed entries. It receives the path and error of one
+	// of them.
 	Waiting WaitFunc
 	// Unshared is [filework.Work.Unshared].
 	Unshared func()
@@ -123,7 +124,7 @@ func (g Guard) check(ctx context.Context) error {
 	return filework.Stop(g(ctx))
 }
 
-// fence returns a context that makes the backends call the guard before each change.
+// fence returns a context that makes the backends call g before each change, so that g can block or reject the change.
 func (g Guard) fence(ctx context.Context) context.Context {
 	return storage.WithPrecondition(ctx, func() error { return g.check(ctx) })
 }

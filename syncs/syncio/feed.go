@@ -8,14 +8,15 @@ import (
 	"godwit/syncs/plan"
 )
 
-// feed is the [policy] of an outbox that keeps its source.
+// feed is the [policy] for a sync that delivers files to an outbox folder without removing them from the source.
 type feed struct{ deliverer }
 
-// listOptions allows listing key ranges in parallel, because a feed's source is never emptied.
+// listOptions returns the tree's default options, which allow listing key ranges in parallel. That is worthwhile for a
+// feed because, unlike a move, it never empties its source.
 func (feed) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOptions() }
 
-// markSources marks nothing. A marked file, set aside by another move, would be renamed back, and a feed must not
-// change its source.
+// markSources returns yield unchanged. Unlike a move, a feed does not mark the files that an interrupted removal left
+// under a temporary name, because they would then be renamed back, and a feed must not modify its source.
 func (feed) markSources(_ *filetree.Tree, yield func(plan.File) bool) func(plan.File) bool {
 	return yield
 }

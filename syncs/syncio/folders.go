@@ -30,18 +30,19 @@ type Folders struct {
 	guard  Guard
 }
 
-// Folders returns the last step of the run.
+// Folders returns the [Folders] that updates folders at the end of the run.
 func (s *Syncer) Folders(guard Guard) *Folders {
 	return &Folders{pair: s.pair, lister: s.Lister(), guard: guard}
 }
 
 const (
-	// ownerListing lets the sync list a folder. It is always set on a copied folder, or later runs could not enter it.
+	// ownerListing is the mode bits that the sync needs to list a folder. They are always set on a copied folder, or
+	// later runs could not enter it.
 	ownerListing = 0o500
 	// ownerAccess also lets the sync modify a folder's contents.
 	ownerAccess = 0o700
-	// othersListing is the group and other access that the usual umask allows. A folder without all these bits is
-	// private.
+	// othersListing is the group and other mode bits that the usual umask leaves set. A folder that lacks any of them
+	// is considered private.
 	othersListing = 0o055
 )
 
@@ -60,10 +61,10 @@ func foldersOf(path string) iter.Seq[string] {
 // lastFolderOf returns the last folder that foldersOf yields.
 func lastFolderOf(path string) string { return path[:strings.LastIndexByte(path, '/')+1] }
 
-// prepareFolders creates path's ancestor folders with the modes of original's ancestors in model, limited by the umask,
-// so that no file becomes accessible to more users than its original. If exact is set, it also sets the modes of
-// existing folders and ignores the umask. The owner always gets full access; see [Folders.Finish]. It does nothing
-// unless both sides support modes or x clones folders.
+// prepareFolders creates the parent folders of path. Each gets the mode of the corresponding parent of original in
+// model, limited by the umask, so that a copy is never accessible to more users than its source. If exact is set, it
+// also updates existing folders and ignores the umask. The owner always gets full access; see [Folders.Finish]. It does
+// nothing unless both sides support modes or x.clonesFolders is set.
 func (x *side) prepareFolders(ctx context.Context, path string, model *side, original string, exact bool) error {
 	if x.clonesFolders && x != model {
 		if err := x.cloneFolders(ctx, path, model); err != nil {
@@ -94,14 +95,16 @@ func (x *side) prepareFolder(ctx context.Context, folder string, model *side, or
 			return nil
 		}
 	}
-	// The folder's finished downloads wait for this lookup, so it must not queue behind all the other downloads.
+	// Look up the source folder's mode with high priority. Finished downloads cannot be stored until the folder is
+	// created with that mode, so the request must not queue behind other downloads.
 	mode, found, err := model.folderMode(hostgate.WithClass(ctx, hostgate.Urgent), original)
 	if !found {
 		return err
 	}
 	switch server, onServer := x.Backend.(backend.ModeSetter); {
 	case onServer && !exact && mode&othersListing == othersListing:
-		// The upload creates the folder. Doing so here would cost a round trip for each level of a tree.
+		// The folder is not private, so let the upload create it with the default mode. Creating it here would cost an
+		// extra round trip for each directory level.
 	case onServer:
 		err = server.CreateFolder(ctx, x.At(folder), mode|ownerAccess)
 	case folder == "":
@@ -222,8 +225,8 @@ func (f *Folders) Finish(ctx context.Context) (folderErrs []plan.FolderError) {
 	return folderErrs
 }
 
-// folderModes returns the known modes of x's selected folders that are accepted by wanted. It skips folders that cannot
-// be listed, which the plan already reported.
+// folderModes returns the modes of the folders in x that pass the filter and for which wanted returns true. It skips
+// folders whose mode is unknown, and folders that cannot be listed, which were already reported during planning.
 func (f *Folders) folderModes(ctx context.Context, x *side, wanted func(folder string) bool) (map[string]fs.FileMode, error) {
 	mode, found, err := x.folderMode(ctx, "")
 	if !found {

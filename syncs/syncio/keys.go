@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file handles S3 servers that change keys.
+// This file handles S3 servers that store an object under a different key than the one requested.
 
 // confirmKey fails a successful entry with a path such as "a//b" if the destination stored it as "a/b", as servers that
 // keep objects in real folders do.

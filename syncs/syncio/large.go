@@ -40,15 +40,15 @@ func (c *copier) prepareLarge(ctx context.Context, e *plan.Entry) error {
 	if e.Destination == nil {
 		return nil
 	}
-	// The new file inherits the mode of the file that it replaces, and Finish corrects it only later. A file that was
-	// made private must not be accessible to others in the meantime.
+	// Tighten the old file's mode before replacing it. The new file inherits that mode until Finish corrects it, and a
+	// file that was made private must not be accessible to others in the meantime.
 	_, err := c.verifier.attributes.keepModeOnServer(ctx, e, *e.Destination, fs.FileMode(e.Destination.Mode))
 	return err
 }
 
-// KeepNewer fails a large file's entry if the run is delayed and the transfer would replace a newer file. It is called
-// just before the transfer starts or resumes, which may be days after [Syncer.Apply]. From then on, the transfer itself
-// protects newer files.
+// KeepNewer fails a large file's entry if the run was delayed and the transfer would replace a file written after the
+// run was submitted. It is called just before the transfer starts or resumes, which may be days after [Syncer.Apply].
+// After that, the transfer does this check itself.
 func (s *Syncer) KeepNewer(ctx context.Context, e *plan.Entry) error {
 	if !s.forDestination(s.rules.Submission.Submission).Delayed || e.Destination == nil {
 		return nil
@@ -56,8 +56,8 @@ func (s *Syncer) KeepNewer(ctx context.Context, e *plan.Entry) error {
 	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error { return a.newer.keepDestination(ctx, e) })
 }
 
-// Overtaken handles a large file's transfer that did not find the version it was meant to replace. As for a small file,
-// the entry either finishes or is left to the caller to replace the current destination file.
+// Overtaken handles a large file whose transfer found that another writer had changed the destination. As with a small
+// file, the entry is either finished or left pending so that the caller can replace the current destination file.
 func (s *Syncer) Overtaken(ctx context.Context, e *plan.Entry, guard Guard) error {
 	return s.one(ctx, e, guard, func(a *applier, ctx context.Context, e *plan.Entry) error {
 		switch err := a.copier.lookAgain(ctx, e); {
@@ -107,8 +107,8 @@ func (s *Syncer) Finish(ctx context.Context, e *plan.Entry, stored backend.Info)
 	})
 }
 
-// copied returns the version of a large file's copy. In a bucket, the ETag confirmed by the server fully identifies the
-// version, as for a small file.
+// copied returns the destination version of a large file after its transfer. In a bucket, the ETag that the server
+// confirmed is enough to identify the version, so no further request is needed.
 func (c *copier) copied(ctx context.Context, e *plan.Entry, stored backend.Info) (content.Version, error) {
 	if stored.ETag != "" && c.rules.DestinationScheme.HasBuckets() {
 		return c.destination.Version(stored), nil
@@ -116,8 +116,8 @@ func (c *copier) copied(ctx context.Context, e *plan.Entry, stored backend.Info)
 	return c.written(ctx, e.Path, stored.Size)
 }
 
-// FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry
-// succeeds if both files have the same content.
+// FinishExisting is like [Syncer.Finish], but for a transfer that expected to create a file and found one already
+// there. The entry succeeds if that file has the same content as the source.
 func (s *Syncer) FinishExisting(ctx context.Context, e *plan.Entry) error {
 	return s.one(ctx, e, nil, (*applier).finishExisting)
 }
@@ -130,13 +130,14 @@ func (a *applier) finishExisting(ctx context.Context, e *plan.Entry) error {
 	return a.verifier.existing(ctx, e, r)
 }
 
-// changeCodes are the error codes of a transfer whose source changed.
+// changeCodes are the error codes that indicate that the source changed during a transfer.
 var changeCodes = []errcode.Code{errcode.SizeExceeded, errcode.SizeShort, errcode.SourceChanged}
 
 // FinishFailed is like [Syncer.Finish], for a transfer that failed with an error that affects only its file. The entry
 // gets the same outcome as a small file would.
 func (s *Syncer) FinishFailed(ctx context.Context, e *plan.Entry, cause *errcode.Error) error {
-	// A 404 may also come from an upload's destination server.
+	// An error such as a 404 does not necessarily refer to the source. In an upload, it may come from the destination
+	// server.
 	aboutSource := s.spec.Template.Direction == request.Download || cause.Reason == errcode.AtSource
 	switch {
 	case cause.Code == errcode.DestExists:

@@ -53,8 +53,8 @@ func (s *Syncer) Lister() *Lister {
 // readAheadFiles is the number of files that a listing buffers ahead of its reader.
 const readAheadFiles = 2048
 
-// ListSource yields the source's files whose paths sort after the argument after. An error that
-// ends the listing, such as a missing source, is yielded as a File with an empty Path.
+// ListSource yields the source files, starting after the given path in sort order. A fatal error, such as a missing
+// source, is yielded as a File with an empty Path.
 func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[plan.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(plan.File) bool) {
 		guarded := l.guardWrites(l.policy.markSources(l.source, yield))
@@ -148,7 +148,7 @@ type listing struct {
 	skips func(folder string) bool
 }
 
-// newListing returns a listing of x. If excluded files are deleted, the destination is listed without the filter.
+// newListing returns a listing of x. If the sync deletes excluded files, the filter is not applied to the destination.
 func (l *Lister) newListing(x *filetree.Tree, after string, yield func(plan.File) bool) *listing {
 	ls := &listing{Tree: x, opts: l.policy.listOptions(x), filter: &l.rules.Filter, after: after, yield: yield}
 	ls.opts.SplitPoints = l.SplitPoints
@@ -177,7 +177,8 @@ func (ls *listing) list(ctx context.Context) *errcode.Error {
 			case info.Path == "", filetree.StopsRun(e):
 				return e
 			case e.Code == errcode.ListName && ls.Scheme.HasBuckets() && info.Size >= 0:
-				// Such a key may be valid in another bucket, so let the rules decide.
+				// The key is not a valid file name but may be valid in a destination bucket, so pass it on and let the
+				// planner decide.
 			case e.Code == errcode.ListName && plan.CheckPath(info.Path) != nil && !ls.Scheme.HasBuckets():
 				f.Version = content.Version{Size: max(info.Size, 0)} // the rules fail this entry
 			case strings.HasSuffix(f.Path, "/"):
@@ -198,12 +199,12 @@ func (ls *listing) skipsFolder(folder string) bool {
 	return ls.filter.SkipsFolder(folder) || (ls.skips != nil && ls.skips(folder))
 }
 
-// HidesSource reports whether [Lister.ListSource] omits a path because it belongs to the node or to
-// another namespace.
+// HidesSource reports whether [Lister.ListSource] omits a path because it is one of the node's internal files or
+// belongs to another namespace.
 func (l *Lister) HidesSource(path string) bool { return l.source.HiddenPart(path) != "" }
 
-// guardWrites wraps yield to drop source files whose copies would be written among the node's own files. Instead it
-// yields one folder error for the protected path.
+// guardWrites wraps yield to drop source files that would be copied to a path reserved for the node's internal files.
+// In their place it yields a single error for the reserved folder.
 func (l *Lister) guardWrites(yield func(plan.File) bool) func(plan.File) bool {
 	reported := ""
 	return func(f plan.File) bool {

@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Paths are looked up in chunks that grow from firstChunk to lastChunk, so that a run starts quickly but rarely rereads
-// a large folder.
+// Paths are looked up in chunks that grow from firstChunk to lastChunk. Small chunks let a run start quickly, and large
+// ones avoid reading a big folder many times.
 const (
 	firstChunk = 256
 	lastChunk  = 16384
@@ -105,8 +105,8 @@ func lookUpPath(ctx context.Context, x *filetree.Tree, name string) plan.File {
 	}
 }
 
-// LookUp returns the source and destination listings for a plan that looks up the source's paths at the destination
-// instead of listing it. A single goroutine must read both and then call stop.
+// LookUp returns source and destination sequences for planning. Instead of listing the destination, it looks up each
+// source path there. Both sequences must be read by the same goroutine, which must then call stop.
 func (l *Lister) LookUp(ctx context.Context, files iter.Seq[plan.File]) (source, destination iter.Seq[plan.File], stop func()) {
 	next, stop := iter.Pull(files)
 	var sources, destinations []plan.File
@@ -156,8 +156,8 @@ func (l *Lister) counterparts(ctx context.Context, chunk []plan.File) []plan.Fil
 	if !l.destination.Scheme.HasBuckets() {
 		found = l.confirmByListing(ctx, found)
 	}
-	// The plan reads both listings in lockstep. Without an item here, it would keep waiting for the next destination
-	// item while the source listing ran far ahead and piled up in memory.
+	// The planner reads both listings in lockstep, so emit a placeholder. Otherwise it would keep waiting for the next
+	// destination item while source items piled up in memory.
 	if len(paths) == 0 && last != "" {
 		found = append(found, plan.File{Path: last, Absent: true})
 	}

@@ -70,8 +70,9 @@ func (p *pair) isMarker(ctx context.Context, path string) (bool, error) {
 	return p.source.HasKeysBelow(ctx, path+"/")
 }
 
-// markersAbove returns the selected markers of the folders from which a move removed files, keyed by folder. Once such
-// a folder is empty, the next move would mistake its marker for a file.
+// markersAbove returns the folder marker objects, keyed by folder, for the folders that contained the removed files.
+// Markers that the filter excludes are omitted. If a marker remained after its folder was emptied, the next move would
+// mistake it for a file.
 func (f *Folders) markersAbove(ctx context.Context, removed iter.Seq[string]) (map[string]*content.Version, error) {
 	markers := map[string]*content.Version{}
 	if !hasMarkers(f.source.Tree, f.rules) {

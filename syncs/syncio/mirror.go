@@ -87,7 +87,8 @@ func (mirror) correctMode(ctx context.Context, a *attributeKeeper, e *plan.Entry
 
 func (mirror) explainUnreadable(err error) error { return err }
 
-// endUncertain records the listed version, so that the next run copies the file again if it changed since.
+// endUncertain finishes an entry when the stored object may come from an earlier attempt. It records the source version
+// from the listing, so that the next run copies the file again if it has changed since then.
 func (mirror) endUncertain(_ context.Context, v *verifier, e *plan.Entry, _ filetree.Digest, info backend.Info) error {
 	v.succeedUnread(e, v.attempt.listed, info)
 	return nil

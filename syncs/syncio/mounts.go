@@ -15,8 +15,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// Mounts tracks the disks that a run needs and checks them with [backend.Disk.Check]. Besides the run's own disks, it
-// checks those of earlier runs, because some are mounted inside the folders and a command may have found no disk.
+// Mounts tracks the disks that a run needs and checks them with [backend.Disk.Check]. It also checks the disks seen by
+// earlier runs, because a disk may be mounted inside a synced folder, or may already have been unmounted when the
+// command was issued.
 type Mounts struct {
 	*pair
 	// systemMounts returns all mount points.
@@ -26,8 +27,8 @@ type Mounts struct {
 // Mounts returns the checker for the run's disks.
 func (s *Syncer) Mounts() *Mounts { return &Mounts{pair: s.pair, systemMounts: s.systemMounts} }
 
-// AwaitRoots waits while a local folder's file root is unavailable on this node. Without it, the other checks would
-// fail a run that another node can finish.
+// AwaitRoots blocks while the configured file root that contains a local folder is unavailable on this node. Otherwise
+// the mount checks would fail a run that another node could finish.
 func (m *Mounts) AwaitRoots(ctx context.Context) {
 	for _, x := range []*side{m.source, m.destination} {
 		if files, ok := x.Local.(backend.Guarded); ok {
@@ -67,7 +68,8 @@ func (m *Mounts) Check(known []string, sample func(folder string) []plan.Entry) 
 		if slices.Contains(mounts, point) {
 			continue
 		}
-		// A request's mount point may be missing from the system's list, as with a btrfs subvolume.
+		// A mount point recorded in a request may be valid even if it is not in the system's mount table, as with a
+		// btrfs subvolume.
 		missing := checkPoint(point, errcode.DestUnmounted)
 		if missing == nil {
 			continue
@@ -95,15 +97,16 @@ func checkPoint(point string, code errcode.Code) *errcode.Error {
 	return backend.Disk{Disk: request.Disk{MountPoint: point}, Code: code}.Check()
 }
 
-// holdsRoot reports whether a mount point contains a file root. The backend itself detects the loss of a file root.
+// holdsRoot reports whether a mount point contains one of the node's configured file roots. Such a mount point need not
+// be checked here, because the backend detects the loss of a file root itself.
 func (x *side) holdsRoot(point string) bool {
 	files, ok := x.WholeLocal.(interface{ HoldsRoot(folder string) bool })
 	return ok && files.HoldsRoot(point)
 }
 
-// hasLost reports whether at least half of a sample of a local folder's known files is missing. Finding only a few does
-// not prove that the disk is mounted, because programs also write into a bare mount point. A subfolder that does not
-// exist at all is assumed to have been removed on purpose.
+// hasLost reports whether at least half of the files sampled from a local folder are missing. Finding just a few does
+// not prove that the disk is mounted, because programs can write to a mount point while nothing is mounted on it. A
+// subfolder that does not exist at all is assumed to have been removed on purpose.
 func (x *side) hasLost(folder string, sample func(folder string) []plan.Entry) bool {
 	if _, exists := x.localFolderMode(folder); !exists && folder != "" {
 		return false
@@ -141,8 +144,9 @@ func (m *Mounts) Points() (mounts []string) {
 	return mounts
 }
 
-// CheckStillMounted returns an error if one of the run's disks is missing, or if a mount point in seen contained the
-// source or destination and was unmounted after this process saw it. The destination is checked first.
+// CheckStillMounted returns an error if one of the run's disks is missing, or if a mount point in seen that holds the
+// source or destination is no longer mounted. seen lists the mount points that this process observed earlier. The
+// destination is checked first.
 func (m *Mounts) CheckStillMounted(seen []string) *errcode.Error {
 	if len(seen) > 0 {
 		// A mount hidden by a later mount is still in the system's list, although nothing is mounted at its path.
@@ -171,8 +175,8 @@ func (x *side) checkPoints(points []string, code errcode.Code) *errcode.Error {
 	return nil
 }
 
-// mountIn reports whether a mount point affects x's selected files. folder is its path within x, or "" if it contains
-// all of x.
+// mountIn reports whether a mount point can hold any of the selected files in x. folder is the mount point's path
+// relative to x, or "" if all of x is under the mount point.
 func (m *Mounts) mountIn(x *side, point string) (folder string, concerns bool) {
 	if x.Local == nil || x.isBelow(point) {
 		return "", x.Local != nil

@@ -15,14 +15,16 @@ type move struct{ deliverer }
 
 func (move) listOptions(x *filetree.Tree) backend.ListOptions {
 	opts := x.ListOptions()
-	// Listing key ranges in parallel takes more requests, which cost money, and an inbox is polled all day.
+	// List sequentially. Listing key ranges in parallel takes more billable requests, and the source of a move is often
+	// polled all day.
 	if x.Scheme.HasBuckets() {
 		opts.Concurrency = 1
 	}
 	return opts
 }
 
-// markSources marks the files that were renamed by an interrupted removal.
+// markSources wraps yield to set the original path of each source file that an interrupted removal left under a
+// temporary name.
 func (move) markSources(source *filetree.Tree, yield func(plan.File) bool) func(plan.File) bool {
 	if _, renames := source.Backend.(backend.Renamer); !renames {
 		return yield

@@ -56,10 +56,10 @@ func (m move) isEmptied(l *Lister, err *errcode.Error) bool {
 	return m.deliverer.isEmptied(l, err)
 }
 
-// RemoveSource removes the source's empty folders, if the sync is configured to. With a filter, it removes only the
-// ancestors of removed files, and not the source folder itself. A leftover folder is harmless, so the only error
-// reported is a persistently busy server. mayHide reports whether the server's listings may omit files that the move
-// selects.
+// RemoveSource removes empty folders from the source, if the sync is configured to do so. With a filter, it removes
+// only folders that contained removed files, and never the source folder itself. A leftover folder is harmless, so an
+// error is reported only if the server stays busy. mayHide reports whether the server's listings may omit files that
+// should be moved.
 func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool, _ []plan.FolderError) {
 	x := f.source
 	if !f.rules.RemoveSourceDirs {
@@ -91,7 +91,8 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		case backend.IsBusy(err):
 			return false, []plan.FolderError{{Folder: folder, Err: backend.AsError(err)}}
 		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
-			// A server that hides files in this folder hides them in all folders, so skip the rest.
+			// If the server omits hidden files from this folder's listing, it does so in every folder, so skip the
+			// remaining folders.
 			return true, nil
 		}
 	}
@@ -128,8 +129,8 @@ func (f *Folders) emptiesIntoBucket() bool {
 	return f.rules.RemoveSourceDirs && !f.rules.Filter.Restricts() && f.destination.Scheme.HasBuckets()
 }
 
-// movesMarkers reports whether the run moves from one bucket to another and removes empty folders. Those
-// folders must first be created at the destination.
+// movesMarkers reports whether the run moves files between buckets and removes empty source folders, in which case it
+// must first create those folders at the destination.
 func (f *Folders) movesMarkers() bool { return f.emptiesIntoBucket() && f.source.Scheme.HasBuckets() }
 
 // unmovedFolders returns the innermost empty source folders that are missing from the destination, including the source
@@ -152,8 +153,9 @@ func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []
 	return folders, want.folderErrs
 }
 
-// Dropped counts the empty folders that a move is about to remove without recreating them, because the destination is a
-// bucket and the source is not. It returns 0 if a recipient may have emptied them.
+// Dropped returns the number of empty folders that a move is about to remove without recreating them, which happens
+// when the destination is a bucket and the source is not. It returns 0 if a recipient may have emptied the folders by
+// collecting their files.
 func (f *Folders) Dropped(ctx context.Context) int64 {
 	if !f.emptiesIntoBucket() || f.movesMarkers() || f.rules.MayHaveRecipient {
 		return 0
@@ -170,7 +172,7 @@ func (f *Folders) copyMarkers(ctx context.Context) []plan.FolderError {
 	if !ok {
 		return nil
 	}
-	// The source folder itself is included, unless it is a whole bucket, which is never removed.
+	// Also recreate the source folder itself if it is empty, unless it is a whole bucket, which a move never removes.
 	folders, folderErrs := f.unmovedFolders(ctx, f.source.Root.Path() != "")
 	for _, folder := range folders {
 		to := f.targetIn(x, folder)

@@ -26,8 +26,8 @@ func (c *copier) inherit(ctx context.Context, e *plan.Entry, to *filecopy.Target
 	return err
 }
 
-// noteAttributes records whether the download response shows that the object has no user metadata and no tags. In that
-// case a copy stored as a plain file loses nothing, and keepingAttributes makes no requests to check it.
+// noteAttributes records whether the downloaded object has neither user metadata nor tags. If so, nothing is lost by
+// storing it as a plain file, and keepingAttributes can skip its check.
 func (c *copier) noteAttributes(source *backend.Info) {
 	names := len(source.Metadata.User)
 	if _, dated := source.Metadata.User["mtime"]; dated {
@@ -36,8 +36,9 @@ func (c *copier) noteAttributes(source *backend.Info) {
 	c.keptAll = names == 0 && !source.Tagged
 }
 
-// keepingAttributes executes an action. If the action finds or creates a copy of a moved object, the entry succeeds
-// only if the copy has the object's attributes, such as metadata and tags, or the destination cannot store them.
+// keepingAttributes calls action and then checks any copy of a moved object that it found or created. The entry
+// succeeds only if the copy has the object's attributes, such as metadata and tags, or the destination cannot store
+// them.
 func (c *copier) keepingAttributes(ctx context.Context, e *plan.Entry, action func() error) error {
 	if !c.movesAttributes() {
 		return action()

@@ -50,8 +50,8 @@ func (r *sourceRemover) losesTime(e *plan.Entry) bool {
 	return e.Copied && r.archive == nil && filemove.LostTime(&e.Synced.Source, &e.Synced.Destination, r.destination.Scheme)
 }
 
-// keepSource finishes an entry whose copy is lost. If an earlier run removed the source without recording it, there is
-// nothing left to do.
+// keepSource finishes an entry whose copy is missing or corrupt, leaving the source in place. If an earlier run already
+// removed the source without recording it, the entry is cleared.
 func (r *sourceRemover) keepSource(ctx context.Context, e *plan.Entry) error {
 	if !e.ArrivedIn(r.rules.Run) {
 		source, err := r.source.Stat(ctx, e.Path)
@@ -79,8 +79,8 @@ func (r *sourceRemover) take(ctx context.Context, e *plan.Entry, path string) er
 	if e.ArrivedIn(r.rules.Run) {
 		source.Version.Seen = r.rules.Started
 	}
-	// Set Copy even if the recipient may have collected it, so that the removal detects a destination that is a link to
-	// the source.
+	// Set source.Copy even if the recipient may have removed the copy, so that the removal can detect a destination
+	// that is just a link to the source.
 	source.Copy = r.destination.movable(path)
 	source.CopyMayBeGone = r.rules.CopyMayBeGone(e)
 	if err := r.guard.check(ctx); err != nil {
@@ -101,9 +101,10 @@ func (r *sourceRemover) take(ctx context.Context, e *plan.Entry, path string) er
 	return filemove.Archive(ctx, source, r.targetIn(r.archive, path))
 }
 
-// finishRemoval removes a source that an earlier run copied from path and left renamed to NAME.godwit-TAG.moving. It
-// must run before anything replaces e.Synced, which is the only record of that copy. Without the record, the file would
-// be restored and delivered again. If the file's content differs from what was copied, it is restored.
+// finishRemoval removes a source file that an earlier run copied from path and renamed to NAME.godwit-TAG.moving. If
+// its content differs from what was copied, it is renamed back instead. finishRemoval must be called before e.Synced is
+// overwritten, because that is the only record of the copy; without it, the file would be renamed back and delivered
+// again.
 func (r *sourceRemover) finishRemoval(ctx context.Context, e *plan.Entry, path string) (restored bool, err error) {
 	if !e.Synced.AllowsRemoval() || r.preview {
 		return false, nil
@@ -118,13 +119,13 @@ func (r *sourceRemover) finishRemoval(ctx context.Context, e *plan.Entry, path s
 	return false, err
 }
 
-// restore executes the Restore action. A restored file is left to the next run, unless the entry for its original name
-// removes it.
+// restore executes the Restore action, which renames a file back from its temporary name. The file is then left for the
+// next run, unless this run has an entry for the original name that removes it.
 func (r *sourceRemover) restore(ctx context.Context, e *plan.Entry) error {
 	original, _ := filemove.Original(e.Path)
 	switch restored, err := r.finishRemoval(ctx, e, original); {
 	case errcode.Has(err, errcode.NotRemoved):
-		// The record of the copy stays in the entry for the file's original name.
+		// It is safe to clear Synced, because the entry for the file's original name still records the copy.
 		e.Synced = nil
 		return err
 	case err != nil:

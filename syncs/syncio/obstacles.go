@@ -45,8 +45,8 @@ func inTheWay(rules *plan.Rules, what string) *errcode.Error {
 	return plan.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
 }
 
-// folderInTheWay is like inTheWay for an obstacle that may be a folder. In-place backups prevent such a folder from
-// becoming empty, and would be lost if it were removed.
+// folderInTheWay is like inTheWay, but for a conflict that may be with a folder. If backups are stored next to their
+// originals, the error explains that the folder contains backups, which would be lost if it were removed.
 func (p *pair) folderInTheWay(what string) *errcode.Error {
 	if !p.rules.BackupsInPlace {
 		return inTheWay(p.rules, what)
@@ -79,8 +79,8 @@ func (p *preparer) clearFolder(ctx context.Context, e *plan.Entry, cause error) 
 	if !mayRemove || !plan.IsInTheWay(cause) || !p.destination.IsFolder(ctx, e.Path) {
 		return cause
 	}
-	// cause is permanent, so returning it after a lost connection would fail the file without a retry. See
-	// TestRemovalOfEmptyFoldersIsRetried.
+	// If the removal fails temporarily, for example because the connection is lost, return that error instead of cause.
+	// cause is permanent and would fail the file without a retry. See TestRemovalOfEmptyFoldersIsRetried.
 	if err := p.removeEmptyFolders(ctx, e.Path); filework.IsStop(err) || backend.IsTemporary(err) {
 		return err
 	}

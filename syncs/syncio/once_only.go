@@ -29,10 +29,11 @@ func (r *reader) beforeOpen(e *plan.Entry, checked *bool) func(backend.Info) *er
 	}
 }
 
-// declines reports whether the source described by r.described must not be opened.
+// declines reports whether the source should be left unopened, because its server may delete it on read and the content
+// might then be lost. It decides from the version that the server just reported in r.described.
 func (r *reader) declines(e *plan.Entry) bool {
 	if !r.copying {
-		// An earlier run read this version and the server still has it, so reading does not delete it.
+		// If an earlier run read this version and it still exists, the server does not delete files on read.
 		wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
 		askedToRead := r.rules.Compare == plan.CompareChecksum && r.rules.CompareMode != plan.CompareOrOverwrite
 		mayBeUndelivered := r.source.Scheme.SSH && !wasRead && !askedToRead
@@ -50,8 +51,9 @@ func (r *reader) declines(e *plan.Entry) bool {
 	return mayBeLarge || r.isUnplanned(e, *r.described)
 }
 
-// comparisonMayLose reports whether comparing could lose the source: the destination is too old to be its copy, and the
-// source could not be stored if they differ.
+// comparisonMayLose reports whether comparing the files could lose data on a server that deletes files on read. That is
+// the case if the destination is too old to be a copy of the source, and the source's content could not be saved if the
+// files differ.
 func (r *reader) comparisonMayLose(e *plan.Entry) bool {
 	if e.Action != plan.Verify || e.Destination == nil || r.policy.mayExtend(e) || !r.described.NewerThan(e.Destination) {
 		return false
@@ -59,7 +61,8 @@ func (r *reader) comparisonMayLose(e *plan.Entry) bool {
 	return !r.rules.MayReplace() || e.Source.Size > plan.LargeFile
 }
 
-// compareDeclined continues a comparison after beforeOpen declined the source.
+// compareDeclined finishes a comparison for which the source was left unopened because its server might delete it on
+// read. It assumes that the files differ.
 func (r *reader) compareDeclined(e *plan.Entry) {
 	if !r.preview {
 		r.rules.Differs(e)
@@ -69,7 +72,7 @@ func (r *reader) compareDeclined(e *plan.Entry) {
 	e.Outcome = plan.Changed
 }
 
-// errUnchecked is the cause of the error for a source that must not be opened before [reader.checkBeforeOpen].
+// errUnchecked indicates that [reader.checkBeforeOpen] must be called before the source is opened.
 var errUnchecked = errors.New("the destination was not checked")
 
 // openWhenReady opens the source after checking the destination if necessary. The checks run between two open requests,
@@ -106,7 +109,7 @@ type unopenedError struct{ error }
 
 func (e *unopenedError) Unwrap() error { return e.error }
 
-// isReady reports whether [reader.checkBeforeOpen] has nothing to do.
+// isReady reports whether the source can be opened without calling [reader.checkBeforeOpen].
 func (r *reader) isReady(e *plan.Entry) bool {
 	if r.attempt.item.OtherIsStranded() || r.mayKeepUnread(e) {
 		return false
@@ -114,7 +117,8 @@ func (r *reader) isReady(e *plan.Entry) bool {
 	return !r.copying || (r.destination.writable.isDone(r.checkedFolder(e)) && !r.looksForObstacle(e))
 }
 
-// checkBeforeOpen returns an error if the source's content could not be stored.
+// checkBeforeOpen returns an error if the source should not be opened because its content could not be written to the
+// destination.
 func (r *reader) checkBeforeOpen(ctx context.Context, e *plan.Entry) error {
 	if err := r.attempt.item.CheckStranded(); err != nil {
 		return err
@@ -148,7 +152,7 @@ func (r *reader) looksForObstacle(e *plan.Entry) bool {
 	return r.source.Scheme.SSH && e.Destination == nil && !r.destination.Scheme.HasBuckets()
 }
 
-// checkedFolder returns the folder whose writability check covers the entry.
+// checkedFolder returns the folder that must be checked for write access before the entry is copied.
 func (r *reader) checkedFolder(e *plan.Entry) string {
 	if r.destination.Scheme.HasBuckets() {
 		return ""

@@ -17,11 +17,12 @@ import (
 // use.
 type OverlapCheck struct {
 	*pair
-	// Probe writes the probe files.
+	// Probe writes the temporary files that are used to detect aliased folders.
 	Probe filemove.Probe
 	// backup and archive may be nil.
 	backup, archive *side
-	// resolved is set once the real paths on a server showed no overlap, and probed once a probe file did.
+	// resolved is set once resolving symlinks on the server has ruled out an overlap. probed is set once a probe file
+	// has ruled it out.
 	resolved, probed bool
 }
 
@@ -29,7 +30,7 @@ type OverlapCheck struct {
 func (s *Syncer) Overlap() *OverlapCheck { return s.overlap }
 
 // CheckApart returns an error if the source is an alias of its destination or archive folder. It writes and removes a
-// small probe file, unless [New] already settled the question.
+// small probe file, unless [New] has already ruled out an overlap.
 func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 	ctx = guard.fence(ctx)
 	if err := o.checkServerLinks(ctx); err != nil {
@@ -61,8 +62,9 @@ func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 	return nil
 }
 
-// CheckPage is called with each page of a sync that keeps its source, before the page is executed. It fails
-// if the folders are on one file server and overlap under other names. It may write and remove a small file.
+// CheckPage returns an error if the source and destination are on the same file server and overlap despite having
+// different paths. For a sync that keeps its source, it is called before each batch of entries is executed. It may
+// write and remove a small probe file.
 func (o *OverlapCheck) CheckPage(ctx context.Context, guard Guard, entries []plan.Entry) error {
 	acts := func(e plan.Entry) bool { return e.Action != plan.NoAction }
 	if o.probed || !o.source.sharesServer(o.destination) || !slices.ContainsFunc(entries, acts) {
@@ -133,8 +135,8 @@ func errOverlap(a, b string) error {
 	return errcode.Errorf(errcode.DestInvalid, "folders %s and %s overlap through a symlink or mount", a, b)
 }
 
-// separateFolders hides each nested folder from the folder that contains it, and rejects any other overlap between
-// local folders. No file is listed or written in a hidden folder.
+// separateFolders excludes any of the sync's folders that is nested in another from the outer one, so that nothing in
+// it is listed or written through the outer folder. It rejects any other overlap between local folders.
 func (s *Syncer) separateFolders() error {
 	if folder := s.spec.NestedDestination(); folder != "" {
 		s.source.hide(func(path string) bool { return strings.HasPrefix(path, folder) })
@@ -150,7 +152,7 @@ func (s *Syncer) separateFolders() error {
 	return s.checkLocalFolders(s.backup)
 }
 
-// hide extends the set of paths that x hides like the node's own files.
+// hide excludes from x the paths for which hides returns true, in the same way as the node's internal files.
 func (x *side) hide(hides func(path string) bool) {
 	hidden := x.Hidden
 	x.Hidden = func(path string) bool { return hides(path) || (hidden != nil && hidden(path)) }

@@ -28,18 +28,20 @@ type pair struct {
 // side is one of a sync's folders, with the run's cached state for its subfolders.
 type side struct {
 	*filetree.Tree
-	// spelled tracks the folders whose spelling was checked, prepared tracks those that were created, and opened tracks
-	// those that were made writable for deletions.
+	// spelled tracks the folders whose names were checked for case or normalization conflicts. prepared tracks the
+	// folders that were created. opened tracks the folders that were made writable for deletions.
 	spelled, prepared, opened perFolder
 	// folderModes holds the results of [side.prefetchFolderModes].
 	folderModes sync.Map
-	// firstSpellings maps each parent and case-folded name to the first folder checked with that name.
+	// firstSpellings maps a parent path plus a case-folded name to the first spelling of that folder that was checked.
 	firstSpellings sync.Map
-	// writing holds the locks for [side.lockSpellings].
+	// writing holds the locks that keep names such as "A" and "a" from being written at the same time; see
+	// [side.lockSpellings].
 	writing sync.Map
 	// writable tracks the folders that passed [filecopy.CheckWritable].
 	writable perFolder
-	// clonesFolders gives new folders the owners and modes of their sources. cloned tracks those folders.
+	// clonesFolders is set if new folders get the owner and mode of their source folders. cloned tracks the folders
+	// created this way.
 	clonesFolders bool
 	cloned        perFolder
 	// inPlace writes to a file server without a temporary file.
@@ -64,9 +66,9 @@ func (x *side) movable(path string) filemove.File {
 	return filemove.File{Backend: x.Backend, At: x.At(path)}
 }
 
-// token returns this run's token for a path. The token marks the file that the run writes, and is part of its temporary
-// file's name. Paths that a destination treats as equal still get different tokens, so that they never share a
-// temporary file.
+// token returns a string that identifies this run's writes to path. It is stored with the written file and is part of
+// the temporary file's name. Paths that the destination treats as equal, such as "a" and "A", get different tokens, so
+// they never share a temporary file.
 func (p *pair) token(path string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d\x00%s", p.spec.Name, p.rules.Run, p.rules.Started.Unix(), path))
 	return hex.EncodeToString(sum[:8])

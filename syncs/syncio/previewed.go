@@ -8,7 +8,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// checkPreviewed rejects a bound run's pending action if it would destroy data in a way that the preview did not show.
+// checkPreviewed returns an error if the run is restricted to what a preview showed and the entry's action would
+// destroy other data.
 func (p *pair) checkPreviewed(ctx context.Context, e *plan.Entry, shown plan.Previewed) error {
 	if shown == nil {
 		return nil
@@ -25,7 +26,8 @@ func (p *pair) checkPreviewed(ctx context.Context, e *plan.Entry, shown plan.Pre
 	case e.Action != plan.Copy || e.Destination == nil || e.Destination.Kind != content.Regular:
 		return nil
 	}
-	// The listing may be hours old, and most backends do not support conditional writes.
+	// Check that the destination file is still the one that was listed. The listing may be hours old, and most backends
+	// do not support conditional writes.
 	now, err := p.destination.Stat(ctx, e.Path)
 	if err == nil && now != nil && !filetree.Matches(e.Destination, now) {
 		return plan.NotPreviewed("replaced")

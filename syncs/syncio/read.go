@@ -18,7 +18,8 @@ type reader struct {
 	relister *relister
 	// transferred is [Hooks.Transferred].
 	transferred func(ctx context.Context, n int) error
-	// whole is set if the server reported a wrong size for the source, so the reported size must be ignored.
+	// whole is set if the server reported the wrong size for the source, so the file must be read to the end regardless
+	// of its reported size.
 	whole bool
 	// copying is set while the source is being opened for copying.
 	copying bool

@@ -18,7 +18,8 @@ func (v *verifier) needsRecheck(e *plan.Entry) bool {
 	return was.Destination.Same(e.Destination)
 }
 
-// recheck executes the Verify action by reading a destination for which needsRecheck is true.
+// recheck reads a destination file that may have been rewritten without its version changing, and compares it with the
+// recorded checksum. It executes the Verify action if needsRecheck is true.
 func (v *verifier) recheck(ctx context.Context, e *plan.Entry) error {
 	was := *e.Synced
 	there, err := v.reader.readDestination(ctx, e.Path, e.Synced.Destination.Size)

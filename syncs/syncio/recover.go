@@ -43,9 +43,9 @@ func (r *recovery) findByToken(ctx context.Context, e *plan.Entry) error {
 	if err != nil || info.Token != r.token(e.Path) || (e.Source.Size >= 0 && info.Size != e.Source.Size) {
 		return nil //nolint:nilerr // copying reports the error
 	}
-	// The earlier attempt compared the files and replaced the copy. Comparing again detects that, unless the source is
-	// gone. In that case record the copy now, or --delete would keep it as another writer's file. See
-	// TestUnrecordedReplacementIsDeletedWithItsSource.
+	// If the action is Verify, an earlier attempt compared the files and replaced the copy. Repeating the comparison
+	// will detect that, unless the source is gone. In that case, record the copy now, or --delete would mistake it for
+	// another program's file and keep it. See TestUnrecordedReplacementIsDeletedWithItsSource.
 	if e.Action == plan.Verify {
 		if _, err := r.source.Describe(ctx, e.Path); !backend.IsMissing(err) {
 			return nil
@@ -72,9 +72,9 @@ func (r *recovery) findByToken(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// findOwnCopy finishes a move's entry if an earlier attempt published its file. That file counts as arrived and is
-// announced, even if the source has since changed or disappeared. The source is removed only if it has the same
-// content.
+// findOwnCopy finishes an entry of a move if an earlier attempt already published its copy. The copy is reported as
+// delivered even if the source has since changed or disappeared. The source is removed only if its content matches the
+// copy.
 func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 	if err := r.findRenamed(ctx, e); err != nil || e.Renamed {
 		return err
@@ -127,8 +127,9 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 		rewritten := r.isRewrittenAfterSubmission(*e.Source, c.source)
 		r.succeed(e, filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
 		e.Synced.MarkProven()
-		// A large file's transfer outlived its run and copied content that a user wrote during the outage. The
-		// submission does not authorize removing that source. See TestWaitingModelWithRewrittenLargeSource.
+		// A large file's transfer kept running after its sync run ended, and copied content that a user wrote during an
+		// outage. That content is newer than the move request, so the source must not be removed. See
+		// TestWaitingModelWithRewrittenLargeSource.
 		if rewritten {
 			e.Supersede(plan.Unstable)
 		}
@@ -140,8 +141,8 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 	if !gone {
 		e.Outcome = plan.Unstable
 	}
-	// The source differs from the copy or is gone, so it must not be removed. The exception is a source under a
-	// temporary name: it has not been compared yet, and its removal will compare it.
+	// The source is gone or differs from the copy, so it must not be removed. The exception is a source that was
+	// renamed to a temporary name: it has not been compared yet, and will be compared before it is removed.
 	if !aside {
 		e.Supersede(e.Outcome)
 	}

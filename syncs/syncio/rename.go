@@ -34,7 +34,8 @@ func (x *side) cloneFolders(ctx context.Context, path string, model *side) error
 	return nil
 }
 
-// fromAbove is like movable, but can also create and rename x's root folder.
+// fromAbove returns path as a [filemove.File], like movable. If path is the root folder of x, the File accesses it from
+// outside, so that the folder itself can be created or renamed.
 func (x *side) fromAbove(path string) filemove.File {
 	f := x.movable(path)
 	if path == "" && x.Local != nil {
@@ -99,8 +100,9 @@ func (r renamer) renameFailed(ctx context.Context, e *plan.Entry, cause error) e
 	return cause
 }
 
-// examineSource finishes the entry unless its source has the planned version. It reads the source and returns its
-// digest if a checksum is declared, or if the source is a small local file that an event will list.
+// examineSource is called before a file is renamed. If the source has changed since planning, it postpones the entry.
+// It reads the source and returns its digest if a checksum is declared, or if the source is a small local file that
+// will be listed in an event.
 func (r renamer) examineSource(ctx context.Context, e *plan.Entry) (*filetree.Digest, error) {
 	if e.Source.Kind != content.Regular {
 		return nil, nil

@@ -16,7 +16,8 @@ import (
 
 // This file renames whole folders for a move within one disk or server. Anything left is moved file by file.
 
-// maxRenaming limits the number of folders found per call, because their paths are stored in the record.
+// maxRenaming is the maximum number of folders that one call to RenameFolders returns. It is limited because their
+// paths are saved in the sync's state.
 const maxRenaming = 200
 
 // RenameFolders renames the folders found by an earlier call and returns how many were renamed. It then finds the next
@@ -143,7 +144,7 @@ func (x *side) names(ctx context.Context, folder string, selects func(name strin
 	return names, nil
 }
 
-// isReserved reports whether a path belongs to the node, at either the source or the destination.
+// isReserved reports whether a path is reserved for the node's internal files at either the source or the destination.
 func (f *folderSearch) isReserved(path string) bool {
 	return f.source.HiddenPart(path) != "" || f.destination.HiddenPart(path) != ""
 }

@@ -53,7 +53,8 @@ func (w *FolderWatch) MayBeReplaced() bool {
 	return !os.SameFile(w.first, now) || !born.Equal(w.born)
 }
 
-// CheckCopies returns an error if a finished entry's copy is missing. It is called if MayBeReplaced is true.
+// CheckCopies confirms that the destination folder was renamed or removed, after [FolderWatch.MayBeReplaced] has
+// suggested it. It returns an error if the copy of any synced entry is missing.
 func (w *FolderWatch) CheckCopies(entries []plan.Entry) *errcode.Error {
 	for _, e := range entries {
 		if !e.IsInSync() {

@@ -13,8 +13,8 @@ import (
 
 // This file collects the inputs for [plan.Destruction].
 
-// CheckNewSync runs the destructive operation checks on a normalized spec before it is stored. source is the URL as the
-// caller wrote it. A server is queried only for a pattern that repeats a folder's name.
+// CheckNewSync applies the safeguards against accidental data loss to a normalized spec before it is stored. source is
+// the URL as the caller wrote it. It contacts a server only if a filter pattern repeats the name of a synced folder.
 func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *plan.Spec, source string) error {
 	if !spec.Destroys() {
 		return nil
@@ -52,8 +52,8 @@ func (s *Syncer) CheckSourceLink(ctx context.Context) error {
 	return filetree.Safeguard(plan.Destruction{Link: link})
 }
 
-// checkDestruction rejects a run that would remove files in the root folder, or in a different folder than the one it
-// lists.
+// checkDestruction rejects a run that would remove files from the file system root, or from a different folder than the
+// one it lists.
 func (p *pair) checkDestruction() error {
 	if err := filetree.Safeguard(plan.Destruction{Root: destroysInRoot(p.spec, p.source, p.destination)}); err != nil {
 		return err
@@ -89,8 +89,8 @@ func (x *side) linkName(ctx context.Context) (name string, err error) {
 	return path.Base(x.Root.Path()), nil
 }
 
-// hasTwoMeanings reports whether the server may list one folder but remove files in another. ProFTPD resolves a symlink
-// before ".." only when changing directories.
+// hasTwoMeanings reports whether x's path is ambiguous, so that the server might list one folder but remove files from
+// another. For example, ProFTPD resolves "symlink/.." differently for changing directories than for other commands.
 func (x *side) hasTwoMeanings() bool {
 	return x.Scheme.ServesFiles() && !x.Scheme.SSH && !x.Scheme.OverHTTP() && filetree.LeavesName(x.Root.Path())
 }

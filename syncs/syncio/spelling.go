@@ -36,8 +36,8 @@ func (d *deleter) isWantedAsAlias(ctx context.Context, path string) (bool, error
 	if x.Scheme.HasBuckets() || !d.rules.MayHide(path) {
 		return false, nil
 	}
-	// Test for case insensitivity. A case-sensitive destination may have the source's new spelling too, but is unlikely
-	// to have this one.
+	// Test whether the destination ignores case by flipping the case of the last letter. The source's spelling is not a
+	// reliable test, because a case-sensitive destination may also have a file with that name.
 	if v, err := x.Stat(ctx, flipLastLetter(path)); err != nil || v == nil {
 		return false, err
 	}
@@ -101,8 +101,8 @@ func (p *preparer) checkFolderSpelling(ctx context.Context, e *plan.Entry) error
 	if x.Scheme.HasBuckets() || e.Destination != nil {
 		return nil
 	}
-	// Check bottom-up, so that files that start together check their own folders while others check the ancestors.
-	// Top-down, each level would cost all of them a round trip.
+	// Check from the innermost folder outward, so that concurrent copies check different folders in parallel. Starting
+	// at the root, they would all wait for one round trip per level.
 	for _, folder := range slices.Backward(slices.Collect(foldersOf(e.Path))) {
 		if err := x.spelled.do(ctx, folder, func() error { return x.checkFolder(ctx, folder) }); err != nil {
 			return err
@@ -136,8 +136,9 @@ func (x *side) checkFolder(ctx context.Context, folder string) error {
 	return collision
 }
 
-// createFirstSpelling creates the server folder that was checked earlier under a different spelling, if any. Files for
-// "Docs" and "docs" may be in flight together, and both would pass the check while neither folder exists.
+// createFirstSpelling creates a folder on the server if it was checked earlier with different case, using that earlier
+// spelling. Otherwise, files in "Docs" and "docs" that are copied concurrently would both pass the conflict check,
+// since neither folder exists yet.
 func (x *side) createFirstSpelling(ctx context.Context, folder string) error {
 	creator, ok := x.Backend.(backend.FolderCreator)
 	if !ok || x.Local != nil || x.clonesFolders { // these folders need the modes of their sources
@@ -151,8 +152,8 @@ func (x *side) createFirstSpelling(ctx context.Context, folder string) error {
 	return creator.CreateFolders(ctx, x.At(first.(string)))
 }
 
-// hasUnlikelyFolder is like HasFolder for a path that is probably missing. Over SFTP it tries a stat first, because a
-// rejected listing is retried with exclusive use of a session, which delays other files.
+// hasUnlikelyFolder is like HasFolder, but is optimized for a path that probably does not exist. Over SFTP it tries a
+// stat first, because a failed listing is retried with exclusive use of a session, which delays other files.
 func (x *side) hasUnlikelyFolder(ctx context.Context, path string) bool {
 	if x.Scheme.SSH {
 		if _, err := x.Describe(ctx, path); backend.IsMissing(err) {

@@ -18,8 +18,8 @@ type stability struct {
 }
 
 // confirmStable waits until the source has been unchanged for the --stable-for period, and then checks its version
-// again. This is needed because the plan admits a file slightly early, and may itself be stale by now. A move also
-// postpones a file that is open for writing.
+// again. This is needed because files are planned slightly before the period ends, and the plan may be stale by now. A
+// move also postpones a file that is open for writing.
 func (s *stability) confirmStable(ctx context.Context, e *plan.Entry) error {
 	if e.Action == plan.NoAction || e.Source.Kind != content.Regular {
 		return nil
@@ -54,17 +54,18 @@ func (s *stability) postponeIfChanged(ctx context.Context, e *plan.Entry) error 
 	return nil
 }
 
-// isUnplanned reports whether the source has a version that this attempt must not copy.
+// isUnplanned reports whether the source has changed since planning and the sync may copy only the planned version.
 func (p *pair) isUnplanned(e *plan.Entry, now content.Version) bool {
 	return p.rules.CopiesListedVersion() && p.rules.SourceChanged(*e.Source, now)
 }
 
-// leaveUnstable finishes an entry whose source changed.
+// leaveUnstable postpones an entry to a later run because its source has changed.
 func (s *stability) leaveUnstable(ctx context.Context, e *plan.Entry, now content.Version) error {
 	return s.policy.postpone(ctx, s.recovery, e, now)
 }
 
-// leaveOpened is like leaveUnstable, for a source that was opened and may have been deleted on read.
+// leaveOpened postpones an entry whose source turned out to have changed after it was opened. It first checks that the
+// source still exists, because opening it may have caused the server to delete it.
 func (s *stability) leaveOpened(ctx context.Context, e *plan.Entry, now content.Version) error {
 	if _, err := s.source.Describe(ctx, e.Path); backend.IsMissing(err) {
 		return s.reader.sourceFailed(ctx, e, err)

@@ -24,7 +24,8 @@ type Syncer struct {
 	// Emptied is true if earlier runs of a move may have removed the entire source. It must be set before the Syncer is
 	// used.
 	Emptied bool
-	// Previewed limits what a run that is bound to a preview may destroy. It must be set before the Syncer is used.
+	// Previewed restricts the run to destroying only the files that a preview showed. It must be set before the Syncer
+	// is used.
 	Previewed plan.Previewed
 
 	*pair
@@ -45,7 +46,7 @@ type learned struct {
 	noServerCopy atomic.Bool
 	// hasCopied is set once a file is copied, which shows that both sides accepted their credentials.
 	hasCopied atomic.Bool
-	// delayed is set once a file in a long-retry run has to be retried; see [plan.Spec.AfterFailure].
+	// delayed is set once a file has to be retried in a run that uses RetryFor; see [plan.Spec.AfterFailure].
 	delayed atomic.Bool
 	// keepsSlashes is set once the destination lists a key with an empty path element, such as "a//b".
 	keepsSlashes atomic.Bool
@@ -61,7 +62,8 @@ func New(backends *backend.Resolver, spec *plan.Spec, rules *plan.Rules) (*Synce
 	t := &spec.Template
 	from := backend.LocationOf(t, t.Source)
 	to := backend.LocationOf(t, t.Destination)
-	// A template has network settings for both sides only if both are on servers.
+	// Unless both sides are remote, the template has network settings for only one of them. Use that side's first-byte
+	// timeout for both.
 	from.Network.FirstByteTimeout = cmp.Or(from.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	to.Network.FirstByteTimeout = cmp.Or(to.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	s := &Syncer{pair: &pair{spec: spec, rules: rules, policy: policyOf(rules), header: http.Header{}}, systemMounts: systemMounts}

@@ -21,7 +21,8 @@ func (p *pair) mayKeep(e *plan.Entry) bool {
 
 // keepIfNewer skips the entry if its destination was modified later than its source.
 func (r *reader) keepIfNewer(ctx context.Context, e *plan.Entry) error {
-	// Many servers report the upload time. For the sync's own copy, use the source's time when it was copied.
+	// The destination's time may be just its upload time. If the sync wrote that file itself, compare against the time
+	// that the source had when it was copied instead.
 	if was := e.Synced; was != nil && was.Destination.Same(e.Destination) {
 		if was.Source.NewerThan(e.Source) {
 			e.Skip()
@@ -66,10 +67,10 @@ func (x *side) dated(ctx context.Context, path string, listed *content.Version) 
 // errNewer is the error for a source that was not opened because its destination is newer.
 var errNewer = errors.New("the destination is newer")
 
-// mayKeepUnread reports whether a comparison could consume a file on a delete-on-read server that the sync would then
-// skip.
+// mayKeepUnread reports whether the entry is about to be compared but may then be skipped because of --update. On a
+// server that deletes files on read, the comparison would lose the source.
 func (r *reader) mayKeepUnread(e *plan.Entry) bool {
-	// An earlier run read this version and the server still has it, so reading does not delete it.
+	// If an earlier run read this version and it still exists, the server does not delete files on read.
 	wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
 	return r.rules.Update && e.Action == plan.Verify && !wasRead && e.Destination != nil && e.Destination.Kind == content.Regular
 }

@@ -60,15 +60,17 @@ func (r *reader) sourceFailed(ctx context.Context, e *plan.Entry, err error) err
 	return nil
 }
 
-// restoreDestination resets the destination of an entry whose source is gone to the listed version. The steps may have
-// seen an interrupted attempt's copy, which the next run can recognize only by how it differs from the listed version.
+// restoreDestination resets e.Destination to the version from the listing after the source has disappeared. The field
+// may by now describe a copy made by an interrupted attempt, and the next run can recognize that copy only because it
+// differs from the listed version.
 func (r *reader) restoreDestination(e *plan.Entry) {
 	if e.Unrecorded {
 		e.Destination = r.attempt.listedDestination
 	}
 }
 
-// noteOpened records a request for the source's content. err is the request's result.
+// noteOpened sets e.Opened if a request that returned err may have opened the source. This matters because some servers
+// delete a file once it is read.
 func (r *reader) noteOpened(e *plan.Entry, err error) {
 	if err == nil {
 		e.Opened = true
@@ -77,7 +79,7 @@ func (r *reader) noteOpened(e *plan.Entry, err error) {
 	}
 }
 
-// relister lists a page's paths at the source a second time, and caches the result.
+// relister lists the source paths of a batch of entries a second time and caches the result.
 type relister struct {
 	*pair
 	paths []string

@@ -38,8 +38,8 @@ func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 			was.Source.Size == source.Size && evidence.TimeShowsCopy(&was.Source, source, v.rules.Started) {
 			source.ETag = was.Source.ETag
 		}
-		// Neither the listing nor a compressed response has a size. Use the recorded size, or every run would copy the
-		// file.
+		// The size is unknown if the listing omits it and the response is compressed. Use the size from the index, or
+		// every run would copy the file again.
 		if info.Decoded && source.Size < 0 && e.Synced != nil && e.Synced.Source.Compare(source) == content.Equal {
 			source.Size = e.Synced.Source.Size
 		}
@@ -122,8 +122,8 @@ func (v *verifier) verify(ctx context.Context, e *plan.Entry) error {
 func (v *verifier) adopt(ctx context.Context, e *plan.Entry) error {
 	c := v.newComparison(e, evidence.Likely)
 	v.acceptTimes(e, c)
-	// A large source on a server is not read for the comparison. Downloading it again costs the same, and a
-	// download can resume after an interruption.
+	// Do not read a large remote source just to compare it. Downloading it again costs the same, and unlike a
+	// comparison, a download can resume after an interruption.
 	if e.Source.Size > plan.LargeFile && c.Copy.Local && !v.rules.MustCompare() {
 		c.Budget = evidence.ReadLocal
 	}
@@ -189,8 +189,8 @@ func (v *verifier) wasReplaced(e *plan.Entry, crc uint64) bool {
 	return v.attempt.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(e.Destination)
 }
 
-// existing handles a destination file that was expected to be new but already exists. It finishes the entry if that
-// file has the source's content, and returns an error otherwise.
+// existing handles a file that unexpectedly exists at the destination. It finishes the entry if that file has the same
+// content as the source, and returns an error otherwise.
 func (v *verifier) existing(ctx context.Context, e *plan.Entry, source filetree.Digest) error {
 	if err := v.checkSpelling(ctx, e.Path); err != nil {
 		return err

@@ -9,8 +9,9 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// refuseLargePage applies [filetree.Expected.RefusePage] to a file that a transfer will copy. A transfer has no access
-// to the listing, and would accept a web page for a file name without an extension.
+// refuseLargePage uses [filetree.Expected.RefusePage] to check that the server is not sending a web page in place of a
+// large file. The transfer that copies the file cannot do this itself: it has no access to the listing, and would
+// accept a web page if the file name has no extension.
 func (r *reader) refuseLargePage(ctx context.Context, e *plan.Entry) error {
 	if !r.source.Scheme.OverHTTP() {
 		return nil

@@ -41,8 +41,9 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 		return err
 	}
 	if x.Local != nil && !to.Replace && !to.TrustServer {
-		// Without extended attributes, the backend would mistake an identical file for the result of an earlier
-		// attempt, even if that file has a different spelling and is about to be deleted.
+		// Check for an existing file first. Without extended attributes, the backend would mistake a file with
+		// identical content for the result of an earlier attempt, even if its name is spelled differently and it is
+		// about to be deleted.
 		if there, _ := x.Stat(ctx, e.Path); there != nil {
 			return &storage.Error{Op: "put", Name: x.Name(e.Path), Kind: storage.ErrExists}
 		}
@@ -53,7 +54,8 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 	}
 	ctx, done := c.publishing(c.forWrite(ctx, e, check))
 	defer done()
-	// A truncated copy is rewritten immediately or not at all.
+	// If the copy turns out to be truncated, rewrite it right away in this loop, because the error for a truncated copy
+	// is permanent and is not retried.
 	repairing := false
 	for {
 		to.Alternate = c.alternate
@@ -85,11 +87,12 @@ func noteWrite(e *plan.Entry, err error) {
 	e.Unrecorded = e.Unrecorded || !refused
 }
 
-// published finishes the entry after the backend confirmed a write with info. resent is the file's size if an earlier
-// attempt may have sent it too, or 0 otherwise.
+// published finishes the entry after a successful write. info describes the written file. resent is the file's size if
+// an earlier attempt may have sent it too, or 0 otherwise.
 func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Digest, info backend.Info, resent int64) error {
 	x := c.destination
-	// An attempt that was lost in a state store rollback may have written the listed version.
+	// The object in a bucket may come from an earlier attempt. Assume so whenever the source has changed since the
+	// listing, even if no earlier attempt is recorded, because the state store may have been rolled back.
 	changed := c.attempt.listed != nil && c.rules.SourceChanged(*c.attempt.listed, read.Version)
 	uncertain := (c.attempt.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
 	switch {
@@ -131,7 +134,7 @@ func KeepsChanging() *errcode.Error {
 	return errcode.Errorf(errcode.StatusRetry, "destination object is repeatedly being modified by another writer")
 }
 
-// lookAgain updates the entry with the destination version left by another writer.
+// lookAgain stats the destination again after a write conflict, and records the version that it finds.
 func (c *copier) lookAgain(ctx context.Context, e *plan.Entry) error {
 	now, err := c.destination.Stat(ctx, e.Path)
 	if err != nil {

@@ -7,9 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// Unprintable reports whether a character changes how the surrounding text is displayed or read.
-// These are control characters and direction marks (Unicode's Bidi_Control), which can make one
-// name look like another.
+// Unprintable reports whether r is a control character or a bidirectional formatting character (Unicode's
+// Bidi_Control). Such characters affect how the surrounding text is displayed and can make one name look like another.
 func Unprintable(r rune) bool { return unicode.IsControl(r) || bidiControl(r) }
 
 func bidiControl(r rune) bool {
@@ -64,7 +63,7 @@ func Escape(s string) string {
 // EscapeInvalid percent-encodes invalid UTF-8 bytes, so that distinct strings remain distinct.
 func EscapeInvalid(s string) string { return MarkInvalid(s, "%") }
 
-// MarkInvalid replaces each byte that is not UTF-8 with a mark and two upper-case hexadecimal digits.
+// MarkInvalid replaces each invalid UTF-8 byte in s with mark followed by two uppercase hexadecimal digits.
 func MarkInvalid(s, mark string) string {
 	if utf8.ValidString(s) {
 		return s

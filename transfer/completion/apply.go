@@ -14,9 +14,8 @@ const (
 	retryInterval = time.Minute
 	// checkInterval is how often the members or the task are polled, in case a report was lost.
 	checkInterval = 5 * time.Minute
-	// cancelDelay is how long members have to respond to CheckMembers before they are canceled. The
-	// delay lets members that have already failed report that, because canceling them would discard
-	// their bytes.
+	// cancelDelay is how long to wait for members to respond to CheckMembers before canceling them. It gives failed
+	// members time to report their state, because canceling them would discard their partial data.
 	cancelDelay = 5 * time.Second
 	// maxMemberBytes limits the total size of the member IDs, so that they fit in a record.
 	maxMemberBytes = 3 << 20
@@ -127,8 +126,8 @@ func (m *machine) enable() {
 	m.awaitMembers()
 }
 
-// awaitMembers starts to wait for the members of an enabled group. A failed member may have been
-// retried without a report, so all failed members are checked again.
+// awaitMembers starts waiting for the members of an enabled group to finish. It rechecks all failed members, because
+// they may have been retried without notifying the group.
 func (m *machine) awaitMembers() {
 	for id, phase := range m.Members {
 		if phase == transfer.PhaseFailed {
@@ -195,8 +194,8 @@ func (m *machine) onRecovered() {
 
 func (m *machine) onTick() {
 	if m.now.Before(m.memory.wakeAt) {
-		// The clock was set back, or is slower than the timer. Nothing is due yet, and there is no
-		// other timer.
+		// The timer fired early because the clock was set back or runs slow. Clear wakeAt so that a new timer is
+		// requested.
 		m.memory.wakeAt = time.Time{}
 	}
 	if every := m.interval(); every > 0 && !m.now.Before(m.memory.lastCheck.Add(every)) {

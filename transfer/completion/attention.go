@@ -14,7 +14,7 @@ func (s *State) Attention(total, ended int) *errcode.Error {
 	return nil
 }
 
-// AwaitsRetry reports whether the group failed to meet its policy and no retry group has taken over its task.
+// AwaitsRetry reports whether the group failed to meet its policy and has not yet been retried by a new group.
 func (s *State) AwaitsRetry() bool { return s.missedPolicy() && !s.HasRetry }
 
 func (s *State) missedPolicy() bool { return s.Phase == PhaseFailed && s.TaskID == "" }

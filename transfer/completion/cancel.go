@@ -2,8 +2,8 @@ package completion
 
 import "godwit/transfer/errcode"
 
-// canceledRun replaces State.Run in a canceled group. Every task attempt checks that its ID matches the group's Run, so
-// a task created by a former owner after the cancellation does nothing.
+// canceledRun is the value of State.Run in a canceled group. A task runs only if its ID matches the group's Run, so a
+// task that the group's previous node creates after the cancellation does nothing.
 const canceledRun = "canceled"
 
 // WasCanceled reports whether a user canceled the group before its outcome was decided.
@@ -11,8 +11,8 @@ func (s *State) WasCanceled() bool {
 	return s.missedPolicy() && s.Err != nil && s.Err.Code == errcode.TaskCanceled
 }
 
-// onCancel fails the group without deciding an outcome. Because HasRetry is set and Unsuccessful is empty, the group
-// needs no attention and cannot be retried, even on a 0.9.0 node.
+// onCancel marks the group as failed without evaluating its policy. It sets HasRetry and leaves Unsuccessful empty, so
+// that even a node running version 0.9.0 neither flags the group as needing attention nor allows it to be retried.
 func (m *machine) onCancel(taskExists bool) *errcode.Error {
 	decided := m.memory.decision != nil
 	switch {

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// Policy determines when a group fires.
+// Policy determines when a group fires, that is, runs its completion task.
 type Policy string
 
 // Policy values. AllFinished is the default.
@@ -39,7 +39,7 @@ type Spec struct {
 	// Task runs when the group fires; nil for none.
 	Task          *task.Spec
 	Notifications []request.Notification `record:"notifications"`
-	// WebhookOnFailure sends an event to the webhook of Task if the policy cannot be met.
+	// WebhookOnFailure specifies that a failure event is sent to the task's webhook if the policy cannot be met.
 	WebhookOnFailure bool `record:"webhook_on_failure"`
 	// Parent is the group whose failed members this group retries.
 	Parent string `record:"parent"`
@@ -76,14 +76,14 @@ const MaxMembers = 100_000
 type State struct {
 	Spec  Spec  `record:",inline"`
 	Phase Phase `record:"phase"`
-	// Run distinguishes this group and its tasks from earlier groups with the same id. It is "" in
-	// old records.
+	// Run is a token that distinguishes this group and its tasks from earlier groups with the same ID. It is "" in old
+	// records.
 	Run string `record:"run"`
-	// Adopting lists, in order, the members of Spec.Parent that this group must take over and
-	// retry. It is nil once all of them are adopted. Until then, the record does not list them in
-	// Members.
+	// Adopting is the sorted list of members that this group must take over from Spec.Parent and retry. It becomes nil
+	// once all of them have been taken over. Until then, they are not included in the persisted Members.
 	Adopting []string `record:"adopting"`
-	// Inherited is the set of members that completed in Spec.Parent. It never changes.
+	// Inherited is the set of members that had already completed in the group that this one retries, Spec.Parent. It
+	// never changes.
 	Inherited map[string]bool
 	// Members maps each member's ID to its final phase, or to "" if it is not known to have finished.
 	Members map[string]transfer.Phase
@@ -117,8 +117,8 @@ type memory struct {
 	bytes int
 	// adopting is the set of IDs in State.Adopting that are not adopted yet.
 	adopting map[string]bool
-	// decision holds the group's outcome until it is persisted. uncreated lists the tasks that must be created before
-	// then. taskEnded is set if the group's task already finished.
+	// decision holds the group's outcome until it is saved. uncreated lists the tasks that must be created before it
+	// can be saved. taskEnded is set if the group's task finished in the meantime.
 	decision  *decision
 	uncreated []Effect
 	taskEnded bool
@@ -126,16 +126,16 @@ type memory struct {
 	lastCheck time.Time
 	// cancelAt is the next time to cancel members once the deadline has passed.
 	cancelAt time.Time
-	// wakeAt is the time of the last WakeAt.
+	// wakeAt is the time requested by the most recent WakeAt effect.
 	wakeAt time.Time
 }
 
 // decision is the outcome of a group: err is nil if its policy is met.
 type decision struct{ err *errcode.Error }
 
-// HoldsMember reports whether the record of a member that finished at the given time must be kept for the task. A
-// failed group may still be retried or have its task redelivered. Open groups never expire, so an abandoned group
-// eventually releases its members.
+// HoldsMember reports whether the group's task may still need the record of a member that finished at the given time.
+// This includes failed groups, which can be retried or have their task redelivered. Because open groups never expire,
+// one that appears to be abandoned eventually stops holding its members.
 func (s *State) HoldsMember(finished, now time.Time) bool {
 	abandoned := s.Phase == PhaseOpen && now.Sub(latest(s.Created, finished)) > maxAutoEnable
 	return s.Phase != PhaseDone && !s.WasCanceled() && !abandoned

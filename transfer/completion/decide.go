@@ -38,9 +38,8 @@ func (m *machine) decide() {
 	}
 }
 
-// conclude makes the final decision. The task is created before the decision is recorded, so a
-// record never shows a fired group without a task. If two owners decide at the same time, only one
-// creates the task.
+// conclude decides the group's outcome. The task is created before the outcome is saved, so the saved state never shows
+// a group that fired but has no task. If two nodes decide at the same time, only one creates the task.
 func (m *machine) conclude(err *errcode.Error) {
 	m.Unsuccessful = nil
 	for id, phase := range m.Members {
@@ -70,7 +69,7 @@ func (m *machine) markCreated(is func(Effect) bool) {
 	}
 }
 
-// recordDecision records the decision once all its tasks exist.
+// recordDecision saves the group's outcome, once all the tasks that report it have been created.
 func (m *machine) recordDecision() {
 	if len(m.memory.uncreated) > 0 {
 		return
@@ -110,7 +109,7 @@ func (m *machine) outcome() Phase {
 func (m *machine) onTaskEnded(ev TaskEnded) {
 	switch {
 	case m.Phase == PhaseEnabled:
-		// The task may end before the decision is recorded.
+		// The task can finish before the group's outcome has been saved, so remember it for later.
 		m.memory.taskEnded = true
 		return
 	case m.Phase == PhaseTriggered && !ev.Succeeded:

@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// Effect is an output of Apply: an action that the caller must execute, in order. Effects after a
-// Persist wait until the record is written, and are dropped if another owner has written it. An
-// effect without a response is repeated, so each may occur several times.
+// Effect is an action that Apply returns for the caller to execute. Effects must be executed in order. Those after a
+// Persist wait until the state is saved, and are dropped if another node saved it first. An effect that gets no
+// response is repeated, so each may be executed more than once.
 type Effect interface{ effect() }
 
 // Effects returned by Apply.

@@ -10,12 +10,12 @@ import (
 // Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
-// Commands. Each may be rejected; see Apply.
+// Events that represent commands. Apply may reject any of them.
 type (
-	// Join adds a member. The caller responds to the transfer once the record is written. Joining
-	// again changes nothing.
+	// Join adds a member to the group. The caller acknowledges it to the transfer once the state is saved. Join is
+	// idempotent.
 	Join struct{ ID string }
-	// Enable closes the group for new members and lets it fire.
+	// Enable closes the group to new members and allows its task to run once the policy is met.
 	Enable struct{}
 	// Cancel stops an undecided group without running its task. TaskExists is set if the task already has a record,
 	// which a former owner may have created just before crashing.
@@ -26,7 +26,7 @@ type (
 	SetDeadline struct{ Time time.Time }
 )
 
-// Reports: notifications and responses to effects.
+// Events that represent notifications and responses to effects.
 type (
 	// Recovered reports that the state was loaded from its record.
 	Recovered struct{}

@@ -12,8 +12,8 @@ import (
 // maxID is the maximum length of an ID in bytes.
 const maxID = 128
 
-// TaskID returns the id of a group's task. It is the same for every owner, so that only one task
-// is created. It has only letters, digits, hyphens and underscores.
+// TaskID returns the ID of a group's task. Every node derives the same ID, so only one task is created. The ID contains
+// only letters, digits, hyphens and underscores.
 func TaskID(group, run string) string { return derive("task_", withRun(group, run)) }
 
 // notificationID returns the id of the task for one of a group's notifications.
@@ -21,7 +21,7 @@ func notificationID(group, run string, index int) string {
 	return derive("note"+strconv.Itoa(index)+"_", withRun(group, run))
 }
 
-// withRun distinguishes successive groups with the same id.
+// withRun appends run to a group ID, to distinguish successive groups that reuse the ID.
 func withRun(group, run string) string {
 	if run == "" {
 		return group
@@ -59,7 +59,7 @@ func RetryID(parent Spec) string {
 			number = n
 		}
 	}
-	// Room for a million retries.
+	// Reserve room for the suffix and a six-digit retry number.
 	const room = len(retrySuffix) + 6
 	if len(base) > maxID-room {
 		sum := sha256.Sum256([]byte(base))

@@ -13,7 +13,8 @@ func (m *machine) undecided() bool {
 	return m.Phase == PhaseEnabled && !m.MembersUnread && m.memory.decision == nil
 }
 
-// membersMatter reports whether the group still tracks its members.
+// membersMatter reports whether changes to the members can still affect the group, which is true until its outcome is
+// decided.
 func (m *machine) membersMatter() bool {
 	return m.Phase == PhaseOpen || (m.Phase == PhaseEnabled && m.memory.decision == nil)
 }
@@ -60,7 +61,7 @@ func (s *State) HasMember(id string) bool {
 	return member || s.adopts(id)
 }
 
-// adopts reports whether a transfer is in Adopting.
+// adopts reports whether s.Adopting contains id.
 func (s *State) adopts(id string) bool {
 	_, found := slices.BinarySearch(s.Adopting, id)
 	return found
@@ -114,8 +115,8 @@ func (m *machine) onRetried(id string) {
 	}
 }
 
-// onLeft counts a member whose record is gone as canceled, unless its outcome is known. Dropping the member instead
-// would satisfy the policy even though its file is missing.
+// onLeft handles a member whose record no longer exists. Unless its outcome is known, it counts as canceled. If it were
+// simply dropped, the policy could be met even though its file is missing.
 func (m *machine) onLeft(id string) {
 	m.onAdopted(id)
 	if m.Inherited[id] {
@@ -125,7 +126,7 @@ func (m *machine) onLeft(id string) {
 	}
 }
 
-// onMembersRead adds the members that are not in the group's own record.
+// onMembersRead adds the members that are stored separately from the group's record, once they have been loaded.
 func (m *machine) onMembersRead(ids []string) {
 	if !m.MembersUnread {
 		return
@@ -176,8 +177,8 @@ func (m *machine) toAdopt() []string {
 	return slices.Sorted(maps.Keys(m.memory.adopting))
 }
 
-// onAdopted removes one member from the members to adopt. The record is not written for each
-// member, because adopting a member twice is harmless.
+// onAdopted records that a member has been taken over from the parent group. It does not save the state for each
+// member, because taking over a member twice is harmless.
 func (m *machine) onAdopted(id string) {
 	if m.Phase != PhaseOpen || !m.memory.adopting[id] {
 		return
@@ -187,9 +188,8 @@ func (m *machine) onAdopted(id string) {
 	m.enableAdopted()
 }
 
-// enableAdopted enables a group that has adopted all its members. It also waits until the members
-// stored outside the record have been read, because the record of an enabled group lists all
-// members in Members.
+// enableAdopted enables a retry group once it has taken over all its members. It also waits until separately stored
+// members have been loaded, because the saved state of an enabled group must list every member in Members.
 func (m *machine) enableAdopted() {
 	if m.Phase == PhaseOpen && len(m.Adopting) > 0 && len(m.memory.adopting) == 0 && !m.MembersUnread {
 		m.enable()

@@ -31,7 +31,7 @@ func (m *machine) notifications() []Effect {
 		if success {
 			template = n.Success
 		}
-		// Skip a template that fails to render, which means that it was never validated.
+		// Ignore rendering errors, which can occur only if the template was never validated.
 		if text, err := notice.Render(template); err == nil && text != "" {
 			out = append(out, Notify{Index: i, ID: notificationID(m.Spec.ID, m.Run, i), Spec: m.notification(n, text)})
 		}

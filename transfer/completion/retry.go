@@ -47,7 +47,8 @@ func RetrySpec(parent State, current Current, now time.Time) (spec Spec, members
 	return spec, parent.failedMembers(current), nil
 }
 
-// WhyNoRetry returns why the group cannot be retried and what to do, or "" if it can.
+// WhyNoRetry returns a message that explains why the group cannot be retried and what to do instead. It returns "" if
+// the group can be retried.
 func (s *State) WhyNoRetry(current Current) string {
 	startOver := fmt.Sprintf("; to start over, use 'godwit completion create %s --again' with its other flags", namespace.Plain(s.Spec.ID))
 	lost := s.lostMembers(current)
@@ -86,9 +87,9 @@ func (s *State) lostMembers(current Current) (lost []string) {
 	return lost
 }
 
-// failedMembers returns the members that are currently failed or that a user retried after the outcome was decided. The
-// task would otherwise never be notified that the retried ones completed. Such a member has no group if its command was
-// rerun without one.
+// failedMembers returns the members that are currently failed, plus those that a user retried after the group's outcome
+// was decided. The latter are included because the task would otherwise never learn that they completed. A retried
+// member counts even if its command was rerun without a completion group.
 func (s *State) failedMembers(current Current) (failed []string) {
 	for _, id := range s.Unsuccessful {
 		t := current[id]

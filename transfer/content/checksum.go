@@ -11,11 +11,11 @@ import (
 
 // Checksum is a declared digest of content. The zero value means no checksum.
 type Checksum struct {
-	// Algorithm is md5, sha1, sha256, sha384 or sha512; Digits are in lower-case hex.
+	// Algorithm is one of md5, sha1, sha256, sha384 or sha512. Digits is the digest in lowercase hex.
 	Algorithm, Digits string
 }
 
-// String returns "sha512:HEX", "" for none.
+// String returns the checksum in the form "sha512:HEX", or "" for the zero value.
 func (c Checksum) String() string {
 	if c.Algorithm == "" {
 		return ""
@@ -36,9 +36,8 @@ func ParseChecksum(s string) (string, *errcode.Error) {
 	return c.Digits, nil
 }
 
-// ReadChecksum reads a digest as projects publish it: "sha512:HEX", "sha-512=HEX", "sha512-BASE64",
-// "sha512:BASE64", or hexadecimal digits alone, whose number determines the algorithm. It fails with
-// checksum.invalid.
+// ReadChecksum parses a digest in one of the commonly published formats: "sha512:HEX", "sha-512=HEX", "sha512-BASE64",
+// "sha512:BASE64", or bare hex digits, whose length determines the algorithm. It fails with checksum.invalid.
 func ReadChecksum(s string) (Checksum, *errcode.Error) {
 	if name, text, found := strings.Cut(s, "-"); found && digestSize(name) > 0 {
 		return DecodeChecksum(name, text)
@@ -65,7 +64,8 @@ func DecodeChecksum(algorithm, text string) (Checksum, *errcode.Error) {
 	if len(text) == 2*size {
 		return decodeHex(algorithm, text)
 	}
-	// Hexadecimal digits of the wrong length can be valid Base64 of the right length.
+	// Do not try Base64 on text that has only hex digits. A hex digest of the wrong length could otherwise be accepted
+	// as valid Base64.
 	if strings.Trim(text, hexDigits) != "" {
 		for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
 			if sum, err := encoding.Strict().DecodeString(strings.TrimRight(text, "=")); err == nil && len(sum) == size {

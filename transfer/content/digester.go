@@ -29,7 +29,7 @@ var algorithms = []algorithm{
 	{"md5", md5.Size, md5.New},
 }
 
-// digestSize returns the length of a digest in bytes, 0 for an unknown algorithm.
+// digestSize returns the digest length in bytes for the named algorithm, or 0 if the algorithm is unknown.
 func digestSize(name string) int {
 	i := slices.IndexFunc(algorithms, func(a algorithm) bool { return a.name == strings.ToLower(name) })
 	if i < 0 {
@@ -38,7 +38,7 @@ func digestSize(name string) int {
 	return algorithms[i].size
 }
 
-// CRC64 is the algorithm that is computed for all content.
+// CRC64 is the name of the CRC-64/NVME algorithm, which is computed for every transfer.
 const CRC64 = "crc64nvme"
 
 // CRC64Checksum returns a CRC-64/NVME as a checksum.
@@ -101,7 +101,7 @@ func (d *Digester) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// State returns the state from which another process can resume.
+// State returns the serialized hash state, which another process can pass to Restore.
 func (d *Digester) State() []byte {
 	var state []byte
 	for _, h := range d.hashes {

@@ -28,7 +28,8 @@ type Metadata struct {
 	User map[string]string
 }
 
-// PrivateMode replaces mode 000 in contexts where 0 means unknown.
+// PrivateMode is the mode reported for a file that has no permission bits set, because a mode of 0 would be taken to
+// mean unknown.
 const PrivateMode = 0o600
 
 // ModeOrZero returns the permission bits, which are 0 only if they are unknown; see [PrivateMode].
@@ -44,7 +45,7 @@ func (m Metadata) WithoutHeaders() Metadata {
 	return Metadata{ModTime: m.ModTime, Mode: m.Mode, HasMode: m.HasMode, Sparse: m.Sparse}
 }
 
-// Or returns m, or the other metadata if m is empty.
+// Or returns m, or other if m is empty.
 func (m Metadata) Or(other Metadata) Metadata {
 	if m.ModTime.IsZero() && len(m.User) == 0 {
 		return other

@@ -47,20 +47,20 @@ const (
 	UnknownCase
 )
 
-// Distance classifies a move by how its source and destination are related.
+// Distance describes how far an object is moved, such as within a bucket, within a server or to another kind of store.
 type Distance int
 
 // The distances, shortest first.
 const (
 	WithinBucket Distance = iota
 	WithinServer
-	// WithinKind is a move to another server or account of the same kind of store.
+	// WithinKind is a move between different servers or accounts that use the same kind of object store.
 	WithinKind
 	ToOtherKind
 	ToFile
 )
 
-// bucketClasses are the storage classes that an object gets from its bucket, instead of being chosen for it.
+// bucketClasses are the storage classes that an object inherits from its bucket, as opposed to those set explicitly.
 var bucketClasses = []string{"", "STANDARD", "REGIONAL", "MULTI_REGIONAL", "EXPRESS_ONEZONE", "OUTPOSTS", "SNOW"}
 
 // Inherited returns the attributes that a move within one kind of store applies to the new object.
@@ -134,8 +134,8 @@ func (o *Object) MissingIn(other *Object, user textproto.MIMEHeader) []string {
 	return n
 }
 
-// LeftBehind lists the properties that are lost in a move over distance d. copied is the zero value if nothing is known
-// about the copy.
+// LeftBehind lists the object's properties that are lost in a move of the kind described by d. copied describes the
+// copy, or is the zero value if nothing is known about it.
 func (o *Object) LeftBehind(d Distance, copied *Object, user textproto.MIMEHeader) []string {
 	metadata := slices.Collect(maps.Keys(o.userMetadata()))
 	hasCapitals := slices.ContainsFunc(metadata, func(name string) bool { return name != strings.ToLower(name) })

@@ -22,7 +22,7 @@ const maxGuesses = 3
 var usualPartSizes = []int64{8, 5, 16, 50, 15, 64, 32, 128, 100, 10, 256, 512, 1024}
 
 // TagChecksum interprets an object store's ETag as a checksum, or returns the zero value if it does not look like one.
-// An ETag may only look like a checksum, so a match is conclusive but a mismatch is not.
+// An ETag that looks like a checksum may not be one, so a match is conclusive but a mismatch is not.
 func TagChecksum(etag string) Checksum {
 	tag := strings.ToLower(strings.Trim(etag, `"`))
 	digits, count, inParts := strings.Cut(tag, "-")
@@ -38,7 +38,8 @@ func TagChecksum(etag string) Checksum {
 	return Checksum{partsMD5, tag}
 }
 
-// RepositoryChecksum returns the checksum encoded in a repository's ETag, or the zero value.
+// RepositoryChecksum interprets an ETag from a Git-based repository as a SHA-256 or Git blob hash. It returns the zero
+// value if the ETag is neither.
 func RepositoryChecksum(etag string, size int64) Checksum {
 	switch sum, _ := ReadChecksum(strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)); sum.Algorithm {
 	case "sha256":

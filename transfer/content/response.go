@@ -15,7 +15,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Response is the last response of a server, safe to show: no query, no userinfo, no cookies.
+// Response describes a server's last response. It is safe to display, because the URL's query and userinfo and all
+// cookies are removed.
 type Response struct {
 	ActualURL  string
 	StatusCode int
@@ -27,10 +28,10 @@ func (r *Response) Page() bool {
 	return slices.ContainsFunc(r.Headers, func(h place.Header) bool { return h.Name == "Content-Type" && IsPage(h.Value) })
 }
 
-// ContentType returns the Content-Type of a response, "" if it has none.
+// ContentType returns the response's Content-Type, or "" if it has none.
 func (r *Response) ContentType() string { return r.Header("Content-Type") }
 
-// Header returns the first value of a header, "" if the response has none.
+// Header returns the first value of the named header, or "" if there is none.
 func (r *Response) Header(name string) string {
 	for _, h := range r.Headers {
 		if strings.EqualFold(h.Name, name) {

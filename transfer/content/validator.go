@@ -20,9 +20,8 @@ type Validator struct {
 	Encoding string `record:"encoding"`
 	// Date is the response's Date header, or zero if there was none.
 	Date time.Time `record:"date"`
-	// Resource identifies the target of a request's redirects. It is NotRedirected if there were
-	// none, and "" if unknown. Tags and dates distinguish versions of one resource, and cannot be
-	// compared across resources.
+	// Resource identifies the final target of the request's redirects. It is NotRedirected if there were none, and ""
+	// if unknown. ETags and dates can be compared only between responses from the same resource.
 	Resource string `record:"resource"`
 	// Revision is the commit that the content was read from, if its server has commits. Further
 	// ranges are read from that commit. Revisions are not compared, because many revisions have the
@@ -45,10 +44,9 @@ func (v Validator) Comparable(w Validator) bool {
 	return (v.ETag != "" && w.ETag != "") || (v.LastModified != "" && w.LastModified != "")
 }
 
-// Same reports whether responses with these validators may have the same version of the content.
-// Equal strong entity tags prove that they do, and different tags prove that they do not. In all
-// other cases the dates must also agree. A value that only one validator has is not a difference.
-// [Validator.Strong] decides whether responses may be combined at all.
+// Same reports whether v and w may describe the same version of the content. Equal strong ETags prove that they do, and
+// different ETags prove that they do not. Otherwise the dates must also agree. A field that is set in only one
+// validator is ignored. Use [Validator.Strong] to decide whether responses may be combined at all.
 func (v Validator) Same(w Validator) bool {
 	switch {
 	case v.Contradicts(w):
@@ -59,8 +57,8 @@ func (v Validator) Same(w Validator) bool {
 	return !v.otherDate(w)
 }
 
-// Contradicts reports whether two responses differ in a way that a [Version] does not capture: in resource, in
-// encoding, or in date when an entity tag is weak.
+// Contradicts reports whether v and w differ in a way that a [Version] does not capture: they have different resources
+// or encodings, or they have different dates and a weak ETag.
 func (v Validator) Contradicts(w Validator) bool {
 	otherEncoding := v.Encoding != w.Encoding && !v.Empty() && !w.Empty()
 	tagged := v.ETag != "" && w.ETag != ""

@@ -139,7 +139,8 @@ func (v *Version) Stable(scheme place.Scheme) bool {
 	case v.ETag == "":
 		return !v.ModTime.IsZero() && age >= strongAge
 	case scheme.IsStore(), scheme.Hashes, v.ModTime.IsZero():
-		// Only these ETags can be trusted immediately. nginx, Apache and Nextcloud derive theirs from the modification time.
+		// In these cases the ETag does not depend on the modification time, so it can be trusted even for a file that
+		// was just modified. Servers such as nginx, Apache and Nextcloud do derive it from the time.
 		return true
 	}
 	return age >= tagResolution || age <= -MaxAhead

@@ -29,7 +29,8 @@ type Source struct {
 	Requested, URL string
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// Changed is the last time a file or object changed in any way. It is zero for sources on other servers.
+	// Changed is the last time the source was changed in any way. It is set only for local files and objects in a
+	// store.
 	Changed time.Time
 	// Checksums holds the content's CRC-64 once the source has been read.
 	Checksums []content.Checksum
@@ -45,10 +46,10 @@ type Destination struct {
 	Unreadable bool
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// Modified is the modification time, Changed the time of the last change of any kind.
+	// Modified is the modification time. Changed is the time of the last change of any kind, including to metadata.
 	Modified, Changed time.Time
-	// ETag changes whenever the content changes, and may also change at other times. Token is the
-	// token of the transfer that published the content, or "".
+	// ETag changes whenever the content changes, and may also change at other times. Token identifies the transfer that
+	// wrote the content, or is "" if unknown.
 	ETag, Token string
 	// Checksums are the known digests of the content.
 	Checksums []content.Checksum
@@ -58,8 +59,9 @@ type Destination struct {
 type Remembered struct {
 	// Source describes the content that was copied. Its Size is the number of bytes stored.
 	Source
-	// Stored is the destination's ETag after the download. If it is empty, only Token and Finished identify the result.
-	// Created and Finished are the download's creation and finish times.
+	// Stored is the destination's ETag after the download. Token identifies the transfer that wrote the destination. If
+	// Stored is empty, only Token and Finished identify the result. Created and Finished are the download's creation
+	// and finish times.
 	Stored, Token     string
 	Created, Finished time.Time
 	// Checksums are the known digests of the content.
@@ -70,8 +72,8 @@ type Remembered struct {
 	Upload *Upload
 }
 
-// Upload describes a transfer to a server. The server stores no token for the transfer, and another file may have the
-// same size and time, so only the content identifies the result.
+// Upload describes a completed upload. Its result can be identified only by content, because the server does not record
+// which transfer wrote a file, and another file may have the same size and modification time.
 type Upload struct {
 	// Created is the upload's creation time, and Modified is the modification time that it set on the file.
 	Created, Modified time.Time
@@ -85,26 +87,27 @@ type Strictness int
 
 // Strictness levels.
 const (
-	// ByVersion is for a file that can simply be copied again. The source counts as unchanged only if its version is
-	// equal and stable (see [content.Version.Stable]). It is read only if it is a local file without a real date.
+	// ByVersion is for a file that can safely be copied again. The source counts as unchanged only if its version
+	// matches and is stable (see [content.Version.Stable]). Its content is read only if it is a local file with a
+	// placeholder timestamp.
 	ByVersion Strictness = iota
-	// ByContent is for a file whose second copy would be rejected or would be a duplicate. If the source's version is
-	// inconclusive, the source is read and its checksum is compared. An uploaded file that cannot be read is accepted
-	// based on its size and time.
+	// ByContent is for cases where copying the file again would fail or create a duplicate. If the source's version is
+	// inconclusive, the source is read and its checksum is compared. An uploaded file that cannot be read back is
+	// accepted based on its size and modification time.
 	ByContent
-	// Lenient is for a transfer that cannot be repeated: a move, or a transfer whose id the user has chosen.
-	// It is like ByContent, but also accepts a missing source, and a destination that is not known to differ.
+	// Lenient is for a transfer that cannot be run again, such as a move or a transfer with a user-chosen ID. It is
+	// like ByContent, but also accepts a missing source and any destination that is not known to differ.
 	Lenient
 )
 
 // Policy specifies which destinations the caller accepts as current.
 type Policy struct {
 	Strictness Strictness
-	// Adopt accepts a destination with no recorded download if it has the source's size and is not older than the
-	// source.
+	// Adopt accepts an existing destination file that no known transfer wrote, provided that it has the same size as
+	// the source and is not older.
 	Adopt bool
-	// Overwrite is set if the user asked to replace the destination. Under [ByVersion], the size and time of a source
-	// on a file server are then not accepted as proof, since the file's writer can set them.
+	// Overwrite is set if the user asked to replace the destination. With [ByVersion], a source on a file server is
+	// then not considered unchanged based on size and modification time alone, since a writer can preserve both.
 	Overwrite bool
 	// TrustHidden assumes that a destination that cannot be read (see [Destination.Hidden]) still
 	// holds the remembered content.
@@ -161,8 +164,9 @@ func Compare(source *Source, destination Destination, remembered *Remembered, po
 	return Unchanged
 }
 
-// compareSkipped handles an upload that was skipped because the file existed. Another upload would be skipped too, and
-// is needed only to report that the source was not sent.
+// compareSkipped handles an upload that was skipped because the destination existed. Repeating the upload would skip it
+// again, so it is reported as out of date only if the source has changed, to let the user know that the new version was
+// not sent.
 func compareSkipped(source *Source, remembered *Remembered, policy Policy) Status {
 	if policy.Strictness == Lenient {
 		return Unchanged
@@ -174,8 +178,8 @@ func compareSkipped(source *Source, remembered *Remembered, policy Policy) Statu
 func compareSource(source *Source, destination Destination, remembered *Remembered, policy Policy) Status {
 	copied := remembered.Validator.Version(remembered.Size)
 	switch {
-	// The copied version had no ETag and no reliable date. No response could prove the source unchanged, so skip the
-	// request.
+	// The version that was copied had neither an ETag nor a reliable date, so no response could prove that the source
+	// is unchanged. Skip the request.
 	case policy.Strictness == ByVersion && copied.ETag == "" && !copied.Stable(place.Scheme{}):
 		return Unproven
 	case source == nil:
@@ -195,13 +199,15 @@ func compareSource(source *Source, destination Destination, remembered *Remember
 	status := compareVersions(&remembered.Source, source)
 	crc := remembered.crc64()
 	switch {
-	// A device without a clock can write files with the same name, size and date to different memory cards. Read the
-	// file, or the copy from the first card would count as current. See "card without dates" in TestCompare.
+	// A device without a clock can write different files with the same name, size and date to different memory cards.
+	// Compare the content, or the copy from the first card would be considered up to date. See "card without dates" in
+	// TestCompare.
 	case status == Unchanged && crc != nil && source.isUndated(remembered.Finished):
 	case status == Unchanged, policy.Strictness == ByVersion, !worthReading(&remembered.Source, source):
 		return status
-	// The record may have no CRC, as when a download finds its result after a crash. An unmodified destination then
-	// supplies it. A file server is not read for this, because it may delete the file. See "found result" in TestCompare.
+	// No CRC may have been recorded, for example if a download found its own finished file after a crash. The
+	// destination's CRC is then used instead, if it is unmodified. Skip this for a source on a file server, which may
+	// delete a file once it is read. See "found result" in TestCompare.
 	case crc == nil && (status == Different || !untouched(destination, remembered) || source.hasOnlySizeAndTime()):
 		return status
 	}
@@ -214,8 +220,8 @@ func compareSource(source *Source, destination Destination, remembered *Remember
 	return compareChecksums(crc, source.Checksums)
 }
 
-// isUndated calls [evidence.IsUndated] for a local source. Uploads have no ctime, so they use the modification time
-// instead.
+// isUndated reports whether the source is a local file with placeholder timestamps; see [evidence.IsUndated]. Uploads
+// do not record a ctime, so the modification time is used instead.
 func (s *Source) isUndated(now time.Time) bool {
 	modified := s.Validator.Modified()
 	return place.SchemeOf(s.Requested).IsLocal() && evidence.IsUndated(modified, cmp.Or(s.Changed, modified), now)
@@ -237,7 +243,8 @@ func worthReading(copied, source *Source) bool {
 		return false
 	}
 	sameSize := source.Size < 0 || source.Size == copied.Size
-	// An unknown version matches any date, except on a file server, which may delete a file once it has been read.
+	// If the copied version is unknown, accept any date, unless the source is on a file server, which may delete a file
+	// once it is read.
 	sameDate := modified.Equal(copied.Validator.Modified()) || (copied.Validator.Empty() && !source.hasOnlySizeAndTime())
 	return sameSize && sameDate && !differ(copied.Requested, source.Requested)
 }
@@ -261,8 +268,8 @@ func adopt(source *Source, destination Destination, policy Policy) Status {
 	if changed.IsZero() {
 		changed = source.Validator.Modified()
 	}
-	// S3 and some file systems keep whole seconds. A copy made in the same second would otherwise look older
-	// than its source.
+	// S3 and some file systems store times with one-second precision. Truncate the source's time too, or a copy made in
+	// the same second would look older than its source.
 	if destination.Modified.Nanosecond() == 0 {
 		changed = changed.Truncate(time.Second)
 	}
@@ -325,7 +332,8 @@ func compareContent(destination Destination, remembered *Remembered, policy Poli
 	return compareChecksums(policy.Checksums, slices.Concat(destination.Checksums, remembered.Checksums))
 }
 
-// compareTouched checks a destination that may have been changed or replaced.
+// compareTouched decides whether a destination that may have been modified or replaced since the transfer still has the
+// same content. It uses checksums if possible.
 func compareTouched(destination Destination, remembered *Remembered, policy Policy) Status {
 	crc := remembered.crc64()
 	switch {
@@ -345,8 +353,8 @@ func compareTouched(destination Destination, remembered *Remembered, policy Poli
 	return Different
 }
 
-// contradicts reports whether the download could not have set this modification time. A download sets either the
-// source's time or a time while it ran. It returns false for a zero time.
+// contradicts reports whether a modification time rules out that the download wrote the file. A downloaded file has
+// either the source's time or a time during the download. It returns false for the zero time.
 func (r *Remembered) contradicts(modified time.Time) bool {
 	if modified.IsZero() || modified.Unix() == r.Validator.Modified().Unix() {
 		return false
@@ -357,8 +365,8 @@ func (r *Remembered) contradicts(modified time.Time) bool {
 // clockTolerance is the allowed clock skew between a server and the node.
 const clockTolerance = 2 * time.Second
 
-// HasSet reports whether the upload, which ended at finished, could have set the modification time modified. An upload
-// sets either its source's time or, on a server that cannot set times, a time while it ran.
+// HasSet reports whether a file with the given modification time could have been written by the upload, which ended at
+// finished. An uploaded file has either the source's time or, if the server cannot set times, a time during the upload.
 func (u *Upload) HasSet(modified, finished time.Time) bool {
 	during := modified.After(u.Created.Add(-clockTolerance)) && modified.Before(finished.Add(clockTolerance))
 	return during || modified.Unix() == u.Modified.Unix()

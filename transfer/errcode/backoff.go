@@ -14,9 +14,9 @@ const (
 	minBackoff = 100 * time.Millisecond
 )
 
-// Backoff returns the delay after a number of consecutive failures. It multiplies the argument
-// random, which is uniform in [0,1), by a limit that starts at 1 s and doubles up to 5 min. This
-// full jitter keeps transfers that failed in the same outage from retrying at the same time.
+// Backoff returns the delay after the given number of consecutive failures. random must be uniform in [0,1), and scales
+// a limit that starts at one second and doubles up to five minutes. This "full jitter" keeps transfers that failed in
+// the same outage from retrying at the same time.
 func Backoff(failures int, random float64) time.Duration {
 	bound := backoff.Delay(firstBackoff, maxBackoff, failures)
 	wait := time.Duration(random * float64(bound))

@@ -31,8 +31,8 @@ func (c Code) IsHeldBack() bool {
 	return c == WorkPaused || c == WorkInterrupted || c == WorkNotStarted
 }
 
-// WorthRetrying reports whether a new request should be retried after an error. An unknown host name counts as an
-// outage for a running job, but in a new request it is most likely a typo.
+// WorthRetrying reports whether a newly submitted request should be retried after an error. It returns false for an
+// unknown host name, which counts as an outage for a running job but is most likely a typo in a new request.
 func WorthRetrying(code Code, reason Reason) bool {
 	return code.Class() == Transient && reason != UnknownHost
 }

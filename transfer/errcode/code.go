@@ -246,7 +246,8 @@ const (
 	Internal    Code = "internal.error"
 )
 
-// LostInCopy is the explanation for the [NotRenamed] warning.
+// LostInCopy is the text of the [NotRenamed] warning, which tells the user what is lost when a move has to copy a file
+// instead of renaming it.
 const LostInCopy = "copying does not preserve ownership, hard links, extended attributes or all permission bits"
 
 // LeftProbe returns the [ProbeLeft] warning message for the file at location.

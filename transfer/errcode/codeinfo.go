@@ -6,7 +6,8 @@ import "slices"
 type Info struct {
 	Code  Code
 	Class Class
-	// WebStatus is the WebErrorStatus name, unless an HTTP status gives a more specific name.
+	// WebStatus is the code's name in the Windows WebErrorStatus enumeration. An error's HTTP status may map to a more
+	// specific name.
 	WebStatus string
 	// Exit is the exit code of a command that fails with this error.
 	Exit int
@@ -17,7 +18,7 @@ type Info struct {
 	Advice string
 }
 
-// Codes returns all codes, in the order of their groups.
+// Codes returns the descriptions of all codes, in declaration order.
 func Codes() []Info { return slices.Clone(codeTable[:]) }
 
 // Info returns the description of a code. An unknown code may come from a newer version; it gets
@@ -31,9 +32,9 @@ func (c Code) Info() Info {
 	return info
 }
 
-// AdviceFor returns the hint to print below a message with this code, or "" if there is none. A case-specific hint
-// belongs in the message, after a semicolon, and takes precedence. Invalid requests get no hint, because the message
-// states the rule. Neither does http.status, because its causes vary too much.
+// AdviceFor returns the hint to print below an error message with this code, or "" if there is none. It returns "" if
+// the message already contains its own hint after a semicolon. There is also no hint for invalid requests, whose
+// messages explain the problem, or for http.status, which has too many possible causes.
 func (c Code) AdviceFor(message string) string {
 	if info := c.Info(); info.Exit != exitUsage && c != Status && !HasAdvice(message) {
 		return info.Advice

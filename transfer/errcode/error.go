@@ -10,10 +10,11 @@ import (
 type Error struct {
 	Code   Code
 	Reason Reason
-	// Op is the operation, and Subject is its object, such as a host, a path or a field's value.
-	// Neither ever holds a secret. Op is only for logs, so no decision depends on it.
+	// Op is the operation that failed, and Subject is what it operated on, such as a host, a path or a field value.
+	// Neither contains secrets. Op is only for logging and must not affect control flow.
 	Op, Subject string
-	// Noun is the type of Subject, such as "transfer", if the reason concerns a record.
+	// Noun is the type of record that Subject names, such as "transfer". It is set only for errors about loading a
+	// record.
 	Noun string
 	// Field is the request field concerned, for validation errors.
 	Field string
@@ -49,8 +50,8 @@ func (e *Error) Text() string {
 	return e.Message + " [" + string(e.Code) + "]"
 }
 
-// Attribute sets e's operation to op. It clears the reason, which applied to the previous operation, unless the reason
-// is public or a long-retry job needs it to keep retrying.
+// Attribute sets e's operation to op. It clears e.Reason, which described the previous operation, unless the reason is
+// exposed by the API or is needed to decide whether to keep retrying during an outage.
 func (e *Error) Attribute(op string) {
 	e.Op = op
 	if !e.Reason.ConcernsLogin() && e.Reason != Unproved && e.Reason != NoRoute && !e.Reason.Public() {

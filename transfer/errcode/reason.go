@@ -1,7 +1,7 @@
 package errcode
 
-// Reason distinguishes errors that share a code but that godwit handles differently. Most errors have none. In logs and
-// records, the reason replaces the operation; see [Error.Operation].
+// Reason distinguishes errors that have the same code but must be handled differently. Most errors have no reason. In
+// logs and stored records, the reason is written in place of the operation; see [Error.Operation].
 type Reason string
 
 // Internal reasons. These values are persisted in records and must not change.
@@ -16,8 +16,8 @@ const (
 	Misnamed Reason = "name"
 	// Lapsed indicates that a store rejects requests until the credentials are renewed or the clock is corrected.
 	Lapsed Reason = "renew login"
-	// MaybeLapsed is like Lapsed, but the credentials may never have been valid. After a restart the backend cannot
-	// distinguish the two cases, so the job decides; see [RetryPolicy.Underway].
+	// MaybeLapsed is like Lapsed, but the credentials may be wrong rather than expired. The backend cannot tell the
+	// difference after a restart, so the job's retry policy decides; see [RetryPolicy.Underway].
 	MaybeLapsed Reason = "check login"
 	// NoRoute indicates that a host is unreachable although this machine has a network, for example because the router
 	// lost its uplink.
@@ -54,9 +54,9 @@ func (r Reason) Public() bool {
 	return false
 }
 
-// Reasons why a record could not be loaded and was set aside. [Error.Noun] is the record's type.
+// Reasons why a stored record could not be loaded. [Error.Noun] holds the record's type.
 const (
-	// RecordUnserved indicates that the state store returns other records but fails for this one.
+	// RecordUnserved indicates that the state store fails to return a particular record, although it returns others.
 	RecordUnserved Reason = "record unserved"
 	// RecordUnreadable covers all other causes, such as corruption or a missing key.
 	RecordUnreadable Reason = "record unreadable"

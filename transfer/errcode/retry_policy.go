@@ -16,8 +16,8 @@ type RetryPolicy struct {
 	// Interceptable is set if the server is not authenticated by a certificate, so that a page or redirect may come
 	// from a captive portal.
 	Interceptable bool
-	// Underway is set if the job is past its first attempt: it was delayed or has copied something. Only such a job
-	// keeps retrying after [MaybeLapsed]. Other jobs fail immediately, so that the user notices wrong credentials.
+	// Underway is set if the job has already been delayed or has copied some data. Only such jobs keep retrying after a
+	// [MaybeLapsed] error. Others fail immediately, so that the user notices wrong credentials.
 	Underway bool
 }
 
@@ -38,7 +38,8 @@ const (
 	GiveUp Step = iota
 	// TryAgain schedules a regular retry.
 	TryAgain
-	// KeepWaiting is like TryAgain, but the job would have failed without long retry, so it needs attention.
+	// KeepWaiting is like TryAgain, but the regular retries are exhausted and only the extended retry period keeps the
+	// job alive, so it needs attention.
 	KeepWaiting
 )
 
@@ -58,17 +59,17 @@ func (p RetryPolicy) Next(s Streak, now time.Time, random float64) (Step, time.D
 		delay = LaterPause
 	}
 	delay = max(min(delay, LongestPause(away), p.For-away), s.Err.RetryAfter)
-	// A long-retry job has shorter delays, so it exhausts its retries before a regular job would have failed. A job
-	// that takes turns with other jobs makes fewer attempts and may never exhaust them. Check the elapsed time as well
-	// as the count.
+	// Check the elapsed time as well as the retry count. With an extended retry period the delays are shorter, so a job
+	// exhausts its retries before it would otherwise have failed. Conversely, a job that takes turns with others makes
+	// fewer attempts and may never exhaust them.
 	if (quick && away < LaterPause) || (s.Err.Code.Retryable() && away < usualTime(p.Retries)) {
 		return TryAgain, delay
 	}
 	return KeepWaiting, delay
 }
 
-// These delays leave time for the attempt itself, so that a job finishes within one minute of a server's recovery
-// during the first hour, and within ten minutes after that.
+// Retry delays during a long outage. They leave time for the attempt itself, so that a job finishes within one minute
+// of the server's recovery during the first hour, and within ten minutes after that.
 const (
 	firstHour  = time.Hour
 	earlyPause = 50 * time.Second
@@ -76,7 +77,8 @@ const (
 	LaterPause = 9 * time.Minute
 )
 
-// LongestPause returns the maximum delay between a long-retry job's attempts, given how long the outage has lasted.
+// LongestPause returns the maximum delay between attempts for a job with an extended retry period, given how long the
+// outage has lasted.
 func LongestPause(away time.Duration) time.Duration {
 	if away < firstHour {
 		return earlyPause
@@ -84,7 +86,7 @@ func LongestPause(away time.Duration) time.Duration {
 	return LaterPause
 }
 
-// usualTime returns the average total backoff for the given number of retries without long retry.
+// usualTime returns the expected total delay for the given number of retries with the regular backoff.
 func usualTime(retries int) (total time.Duration) {
 	for n := range retries {
 		total += backoff.Delay(firstBackoff, maxBackoff, n+1) / 2
@@ -92,7 +94,7 @@ func usualTime(retries int) (total time.Duration) {
 	return total
 }
 
-// Outlasts reports whether err is covered by long retry, so that the job waits for it to clear.
+// Outlasts reports whether err is an outage that the job keeps retrying for the period p.For.
 func (p RetryPolicy) Outlasts(err *Error) bool {
 	if err.Reason == MaybeLapsed && !p.Underway {
 		return false
@@ -100,8 +102,8 @@ func (p RetryPolicy) Outlasts(err *Error) bool {
 	return p.For != 0 && (err.IsOutage() || (p.Interceptable && err.MayBePortal()))
 }
 
-// Accepts reports whether a new long-retry job is accepted despite err. It is not if the credentials expired, because
-// the user is still present and can log in again.
+// Accepts reports whether a new job should be accepted despite err, and retried for the period p.For. It returns false
+// for expired credentials, because the user is still present and can log in again.
 func (p RetryPolicy) Accepts(err *Error) bool { return p.Outlasts(err) && !err.Reason.ConcernsLogin() }
 
 // IsOutage reports whether the error could be caused by a network failure, a captive portal, an unavailable server, a

@@ -8,7 +8,8 @@ func NewerDestination() *Error {
 	return Errorf(DestChanged, "not overwritten: the destination changed after the job was submitted; "+overwriteAdvice)
 }
 
-// NewerStatus is like [NewerDestination] but for a local file where only the ctime is newer.
+// NewerStatus is like [NewerDestination], but for a local file whose ctime is later than the job's submission while its
+// modification time is not.
 func NewerStatus() *Error {
 	return Errorf(DestChanged, "not overwritten: the destination was replaced, or its mode or links changed, after the job was submitted; "+overwriteAdvice)
 }

@@ -7,15 +7,15 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// Records have no fields for an error's reason and hint, and released versions parse both from the error's text. This
-// file formats that text and is the only place that parses it.
+// Stored records have no separate fields for an error's reason and hint, and released versions of godwit parse both
+// from the error text. This file formats that text and is the only place that parses it.
 
 const (
 	// adviceMark separates an error's description from its hint.
 	adviceMark = "; "
 	// sourceMark prefixes the message of a source error that could be mistaken for a destination error.
 	sourceMark = "source: "
-	// recordOp prefixes the operation of an error whose reason concerns a record.
+	// recordOp is the prefix of the operation name for errors about loading a record.
 	recordOp = "read the record of "
 )
 
@@ -30,8 +30,8 @@ func (e *Error) Operation() string {
 	return cmp.Or(string(e.Reason), e.Op)
 }
 
-// FromStored restores the reason of an error that was read from a record or page. stored.Op must hold the value
-// returned by [Error.Operation].
+// FromStored restores the Reason of an error that was read from storage. stored.Op must hold the value returned by
+// [Error.Operation].
 func FromStored(stored Error) *Error {
 	e := stored
 	switch reason := Reason(stored.Op); reason {
@@ -63,11 +63,13 @@ func WithoutAdvice(message string) string {
 	return message
 }
 
-// semicolon matches adviceMark, plus the next word if that word continues a name such as "Smith; Jones.txt" or "a;
-// b.txt". A hint never starts with a capitalized word, a non-ASCII word or a file name.
+// semicolon matches adviceMark. It also captures the start of the next word if the semicolon appears to be part of a
+// file name, as in "Smith; Jones.txt" or "a; b.txt". This works because a hint never starts with a capitalized word, a
+// non-ASCII word or a file name.
 var semicolon = lazyregexp.New(adviceMark + `([A-Z][a-z]{2}|\w*[^[:ascii:]]|[\w-]+[./]\w)?`)
 
-// WithoutNames removes from message any elements of paths that [HasAdvice] could mistake for a hint.
+// WithoutNames removes from message any path elements that contain "; ", which [HasAdvice] could mistake for the start
+// of a hint.
 func WithoutNames(message string, paths ...string) string {
 	for name := range strings.SplitSeq(strings.Join(paths, "/"), "/") {
 		if strings.Contains(name, adviceMark) {

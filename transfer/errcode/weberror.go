@@ -18,8 +18,8 @@ func (e *Error) WebErrorStatus() string {
 	return e.Code.Info().WebStatus
 }
 
-// statusName returns the WebErrorStatus name of an HTTP status. The enumeration has no names for
-// 429 and later statuses, which get the names for unlisted client and server errors.
+// statusName returns the WebErrorStatus name for an HTTP status. Statuses that the enumeration predates, such as 429,
+// map to its generic client or server error.
 func statusName(status int) string {
 	names := map[int]string{
 		300: "MULTIPLE_CHOICES",

@@ -28,15 +28,15 @@ type Strength int
 
 // Strength values, weakest first.
 const (
-	// Likely is the weakest strength. In addition to what Proof accepts, it accepts checksums that a writer stored with
-	// a file, and equal modification times if [Question.Now] is set.
+	// Likely is the weakest level of evidence. It accepts everything that Proof does, plus checksums supplied by a
+	// file's writer and, if [Question.Now] is set, equal modification times.
 	Likely Strength = iota
-	// Proof requires each file's content, or a checksum that its disk, bucket or server computed or verified. It is
-	// sufficient for removing a source.
+	// Proof requires that each file be read, or have a checksum that its disk, bucket or server computed or verified.
+	// It is strong enough to justify removing the source.
 	Proof
-	// Bytes reads both files, and compares their CRC-64.
+	// Bytes requires reading both files and comparing their CRC-64.
 	Bytes
-	// Digest reads both files, and compares their SHA-256.
+	// Digest requires reading both files and comparing their SHA-256.
 	Digest
 )
 
@@ -67,8 +67,8 @@ type File struct {
 	Size int64
 	// Time holds the modification time that a copy of the file would get, and a local file's ctime.
 	Time content.Version
-	// Undated is set if an object has no modification time in its metadata, so Time is its upload time. A copy of the
-	// object gets that time, but if the object is itself a copy, the time says nothing about its source.
+	// Undated is set if the file is an object with no modification time in its metadata, so Time is its upload time.
+	// That time can be compared when the object is the source, but not when it is the copy.
 	Undated bool
 	// Sums lists the checksums, most reliable first. Refuted lists the checksums that the content was found not to
 	// match.
@@ -85,8 +85,8 @@ type File struct {
 	Read bool
 }
 
-// Add records a checksum, unless it is the zero value or an entity tag of zeros. It does not modify the
-// earlier slice.
+// Add records a checksum, ignoring the zero value and all-zero ETags. It replaces f.Sums rather than modifying it in
+// place.
 func (f *File) Add(sum content.Checksum, origin Origin) {
 	digits, _, _ := strings.Cut(sum.Digits, "-")
 	// Some S3 servers report an all-zero ETag for every object without a known checksum. Treating that as a checksum
@@ -108,15 +108,16 @@ func (f *File) computed(algorithm string) (content.Checksum, bool) {
 	return f.Sums[i].Checksum, true
 }
 
-// Budget limits which files are read, for a caller that copies the file if the result is [Unknown].
+// Budget limits which files a comparison may read. It is for callers that simply copy the file again if the result is
+// [Unknown].
 type Budget int
 
 // Budget values.
 const (
 	// ReadAnything reads both files if necessary.
 	ReadAnything Budget = iota
-	// ReadSource reads local files and a remote source. It does not read the remote source if the copy was found not to
-	// match a checksum that the source reports.
+	// ReadSource allows reading local files and a remote source, but not a remote copy. The remote source is not read
+	// if the copy is already known not to match a checksum that the source reports.
 	ReadSource
 	// ReadLocal reads only local files.
 	ReadLocal
@@ -129,8 +130,8 @@ type Question struct {
 	Source, Copy File
 	// Now, if set, allows equal modification times as evidence; see [TimeShowsCopy].
 	Now time.Time
-	// WithinStore is set if godwit made the copy from this source and both are in the same store. Equal checksums then
-	// count regardless of their origin, because that store derived both.
+	// WithinStore is set if godwit made the copy from this source and both are in the same store. Equal checksums are
+	// then trusted regardless of their origin, because the same store produced both.
 	WithinStore bool
 }
 
@@ -139,8 +140,8 @@ type Result int
 
 // Result values.
 const (
-	// Unknown is the result while steps remain, or if a file would have to be read but has NoRead set or exceeds the
-	// budget.
+	// Unknown indicates that the comparison is not finished, or that it would require reading a file that NoRead or the
+	// budget rules out.
 	Unknown Result = iota
 	Different
 	Equal
@@ -169,7 +170,7 @@ type Step struct {
 	Action Action
 	// OnCopy is set if the action applies to the copy rather than the source.
 	OnCopy bool
-	// Test, unless it is the zero value, is a checksum that Read must confirm or refute.
+	// Test, if set, is a checksum to check the content against during a Read.
 	Test content.Checksum
 }
 

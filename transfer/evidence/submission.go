@@ -11,28 +11,31 @@ const (
 	// clockTolerance allows for rounding: a remote file's age is computed from two timestamps with one-second
 	// precision.
 	clockTolerance = 2 * time.Second
-	// presumeAfter is the age at which a job with a retry period is presumed to be delayed.
+	// presumeAfter is how long after submission a job with a retry period is assumed to have been delayed.
 	presumeAfter = 3 * time.Second
 )
 
-// Submission records when a job was submitted. The job may replace and remove only the files that existed at that time.
+// Submission records when a job was submitted. A delayed job must not replace or remove files that were written after
+// that time.
 type Submission struct {
 	// Time is when the job was submitted, or last repeated.
 	Time time.Time `record:"time"`
-	// Delayed reports that the job was delayed by an outage, a pause or a crash. Other jobs do not check the times of
-	// files, which would cost a request for each.
+	// Delayed reports whether the job was delayed by an outage, a pause or a crash. Only delayed jobs check file
+	// timestamps, because that costs one request per file.
 	Delayed bool `record:"waited"`
 	// presumed is set if Delayed was inferred only from the job's age.
 	presumed bool
 }
 
-// MayBeDelayed reports whether a job with the given retry period is delayed, or will be presumed so if it takes long.
+// MayBeDelayed reports whether a job with the given retry period is delayed, or would be treated as delayed if it ran
+// long enough.
 func (o Submission) MayBeDelayed(retryFor time.Duration) bool {
 	return o.Delayed || (retryFor > 0 && !o.Time.IsZero())
 }
 
-// ForDestination returns the submission that limits what a job may replace or delete. Delays caused by a queue, a full
-// node or a busy host are not recorded, so a job with a retry period counts as delayed once it is a few seconds old.
+// ForDestination returns the Submission to use when deciding whether a job may replace or delete a destination file. A
+// job with a retry period is treated as delayed once it is a few seconds old, because delays caused by a queue, a full
+// node or a busy host are not recorded.
 func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submission {
 	if !o.Delayed && o.MayBeDelayed(retryFor) && now.Sub(o.Time) > presumeAfter {
 		o.Delayed = true
@@ -41,21 +44,23 @@ func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submis
 	return o
 }
 
-// Yields reports whether the job is delayed and the file was written after the job was submitted. now is when the
-// version was received. If the file has no timestamp, Yields returns false and the job proceeds.
+// Yields reports whether the job must leave a file alone, because the job was delayed and the file was written after it
+// was submitted. now is when the file's version was retrieved. Yields returns false if the file has no timestamp.
 func (o Submission) Yields(file *content.Version, now time.Time) bool {
 	// Prefer the ctime, which also reveals a copy that kept its original's modification time.
 	written := cmp.Or(file.Changed, file.ModTime)
 	if !o.Delayed || written.IsZero() {
 		return false
 	}
-	// A job that is merely slow must not fail because of chmod, a snapshot or the copies of an earlier job.
+	// If the delay is only assumed, use the modification time instead of the ctime. A job that is merely slow must not
+	// fail because a chmod, a snapshot or an earlier job's copy updated the ctime.
 	if o.presumed && !file.ModTime.IsZero() && file.ModTime.Before(written) {
 		written = file.ModTime
 	}
 	latest := now.Add(content.MaxAhead)
 	if file.Precision >= time.Second {
-		// The server's clock may differ from ours by hours, but the file's age is the same on both.
+		// The server's clock may differ from ours by hours, so convert the timestamp to our clock by way of the file's
+		// age, which is the same on both.
 		age := cmp.Or(file.Seen, now).Sub(written)
 		written = now.Add(-age - clockTolerance)
 		if o.presumed {
@@ -71,14 +76,15 @@ func (o Submission) YieldsByClock(modified time.Time, offset time.Duration, now 
 		t = t.Add(-clockTolerance)
 		return t.After(o.Time) && t.Before(now.Add(clockTolerance))
 	}
-	// A date set by a client follows that client's clock. East of UTC, such a date is indistinguishable from one that
-	// the server assigned a few hours earlier.
+	// Check the timestamp against both clocks, because a client may have set it using its own clock rather than the
+	// server's. Skip that second check if the server's clock is ahead, as it may be east of UTC: a client's timestamp
+	// then looks the same as one that the server assigned a few hours earlier.
 	ambiguous := offset > 0 && offset < content.MaxAhead
 	return o.Delayed && (sinceOrder(modified.Add(-offset)) || (!ambiguous && sinceOrder(modified)))
 }
 
-// YieldsUnzoned is like [Submission.Yields], for a date whose time zone is unknown. Such a date is too weak to fail a job
-// whose delay is only presumed.
+// YieldsUnzoned is like [Submission.Yields], but for a timestamp whose time zone is unknown. Such a timestamp is
+// unreliable, so it returns false if the job is only assumed to be delayed.
 func (o Submission) YieldsUnzoned(file *content.Version, now time.Time) bool {
 	return !o.presumed && o.Yields(file, now)
 }

@@ -8,9 +8,10 @@ import (
 
 // table lists the kinds of evidence, cheapest first. The first row that applies determines the step.
 var table = []struct {
-	// upTo is the highest strength that the evidence satisfies.
+	// upTo is the highest Strength for which the row's evidence is sufficient.
 	upTo Strength
-	// apply returns the zero value if the row does not apply.
+	// apply tries this kind of evidence. It returns the result or the next action, or the zero Step if the evidence is
+	// not available.
 	apply func(*Question) Step
 }{
 	{Digest, compareSizes},
@@ -44,7 +45,7 @@ func equalIf(equal bool) Step {
 	return Step{Result: Different}
 }
 
-// files returns the copy and then the source.
+// files returns the two files being compared, with the copy first.
 func (q *Question) files() [2]*File { return [2]*File{&q.Copy, &q.Source} }
 
 func (q *Question) other(f *File) *File {
@@ -74,9 +75,9 @@ func (q *Question) mayRead(f *File) bool {
 func (q *Question) sums(f *File) []Sum {
 	return slices.DeleteFunc(slices.Clone(f.Sums), func(s Sum) bool {
 		switch s.Origin {
-		// Any writer can set a stored checksum, so it may not match the content. If it counted as proof, a move could
-		// remove its source although the object differs. It counts only for Likely or with [Question.WithinStore]. See
-		// "stored by a writer" in TestJudge.
+		// Any writer can set a stored checksum, so it may not match the content. If it were accepted as proof, a move
+		// could remove its source even though the copy differs. Accept it only at the Likely level or with
+		// [Question.WithinStore]. See "stored by a writer" in TestJudge.
 		case Stored:
 			return q.Need > Likely && !q.WithinStore
 		// An MD5 in user metadata goes stale if another program changes the content but keeps the metadata. A sync
@@ -112,8 +113,9 @@ func compareComputedSums(q *Question) Step {
 	return Step{}
 }
 
-// compareWithContent uses what is known about one file's content. The files are equal if that content matches a
-// checksum reported for the other file. They differ if it does not match a checksum computed for the other file.
+// compareWithContent checks the content of a file that was already read against the other file's checksums. A match
+// with any of them means that the files are equal. A mismatch means that they differ only if the checksum is known to
+// have been computed from the content.
 func compareWithContent(q *Question) Step {
 	for _, f := range q.files() {
 		for _, sum := range q.sums(q.other(f)) {
@@ -128,7 +130,7 @@ func compareWithContent(q *Question) Step {
 	return Step{}
 }
 
-// readLocalFile tests a local file against a checksum that is known without a request.
+// readLocalFile checks a local file against an already known checksum of the other file, which requires no requests.
 func readLocalFile(q *Question) Step {
 	for _, f := range q.files() {
 		if step := q.test(f); f.Local && step.Action != Done {
@@ -147,9 +149,9 @@ func describeFiles(q *Question) Step {
 	return Step{}
 }
 
-// compareReportedSums accepts equal checksums although neither is known to be computed. Only the most
-// reliable pair in a common algorithm is compared. If that pair differs, a less reliable pair cannot make the
-// files equal.
+// compareReportedSums treats the files as equal if their reported checksums match, even though neither is known to have
+// been computed from the content. It compares only the most reliable pair with the same algorithm, so a less reliable
+// pair cannot override a mismatch.
 func compareReportedSums(q *Question) Step {
 	// An ETag that looks like an MD5 need not be a hash of the content, so two servers can give the same ETag to
 	// different objects. If equal ETags counted as proof, a move could remove a source that has no copy. Proof
@@ -187,7 +189,8 @@ func readOneFile(q *Question) Step {
 	return ofSource
 }
 
-// test returns the step that tests a file against the best checksum of the other, if that is worthwhile.
+// test returns a step that reads f and checks it against the other file's most reliable checksum. It returns the zero
+// Step if that would not help.
 func (q *Question) test(f *File) Step {
 	sums := q.sums(q.other(f))
 	if len(sums) == 0 || !q.mayRead(f) || slices.Contains(f.Refuted, sums[0].Checksum) {

@@ -58,7 +58,7 @@ func ApplyChange(s State, m *Members, c Change, now time.Time) (State, *errcode.
 	changed := s
 	if c.Behavior != nil {
 		if s.Spec.Behavior == Serialized && *c.Behavior == Parallel {
-			// The limit was 1 because the group was serialized.
+			// Clear the limit of 1 that was implied by Serialized.
 			changed.Spec.Limit = 0
 		}
 		if s.Spec.Behavior != Serialized && *c.Behavior == Serialized {

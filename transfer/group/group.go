@@ -19,10 +19,12 @@ type Spec struct {
 	Behavior Behavior `option:"behavior"`
 	// Limit is the maximum number of members that run at once, or 0 for no limit. It is 1 for a serialized group.
 	Limit int `option:"limit"`
-	// StrictOrder means that a member keeps its permit while it is paused or waits for a retry.
+	// StrictOrder specifies that a member keeps its turn while it is paused or waiting to retry, so later members
+	// cannot overtake it.
 	StrictOrder bool `option:"strict_order"`
-	// Timetable is the schedule on which members may run, in the local time of the node. For
-	// example, "22:00,off 06:00,0" means at night, and "" means always. See [link.ParseTimetable].
+	// Timetable specifies when members may run, in the node's local time. For example, "22:00,off 06:00,0" allows them
+	// to run only at night, since "off" means no rate limit. An empty timetable allows them to run at any time. See
+	// [link.ParseTimetable].
 	Timetable string            `option:"timetable"`
 	Labels    map[string]string `option:"labels"`
 }

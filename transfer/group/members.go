@@ -33,8 +33,8 @@ type Member struct {
 	Status   Status
 	// NotBefore is when a delayed member can run.
 	NotBefore time.Time
-	// HasPermit means that the member has a permit, or that its permit was revoked and it has not confirmed
-	// the release yet.
+	// HasPermit is set if the member is permitted to run. After a permit is revoked, it stays set until the member
+	// confirms the release.
 	HasPermit bool
 }
 
@@ -42,7 +42,7 @@ type Member struct {
 type entry struct {
 	Member
 	rank int64
-	// losesPermit: another member was moved before this one and gets its permit.
+	// losesPermit is set if another member was moved ahead of this member and should get its permit.
 	losesPermit bool
 }
 
@@ -86,7 +86,7 @@ func (m *Members) Put(member Member) {
 	include(m.delayed, e, member.Status == Delayed)
 }
 
-// include adds an entry to a set, or removes it.
+// include adds e to set if included is true, and removes it otherwise.
 func include(set map[string]*entry, e *entry, included bool) {
 	if included {
 		set[e.ID] = e

@@ -13,8 +13,8 @@ import (
 // this limit if the group has at most 2*maxPositions members.
 const maxPositions = 50_000
 
-// frontGap is the distance between members that are moved to the front, so that others can be
-// moved between them.
+// frontGap is the difference in rank between members that are moved to the front of the queue. It leaves room to insert
+// other members between them.
 const frontGap = int64(time.Second)
 
 // applyMove moves a member. m must contain all members of the group: any transfer that is not in m is assumed to have
@@ -55,7 +55,8 @@ func rearrange(m *Members, moved *entry, mv Move) (order []*entry, from, to int,
 	at := slices.Index(m.order, moved)
 	if mv.Where == PlayFromHere {
 		order = slices.Concat(m.order[at:], m.order[:at])
-		// Give new positions to the shorter of the two parts, so that fewer positions are recorded.
+		// The order is rotated, so only one of its two halves needs new positions. Pick the shorter one to store fewer
+		// positions.
 		if tail := len(order) - at; tail < at {
 			return order, 0, tail, nil
 		}
@@ -91,8 +92,8 @@ func keepPositions(positions map[string]int64, m *Members) map[string]int64 {
 	return out
 }
 
-// arrange sets the positions of order[from:to] so that their ranks match the order. If there is no
-// gap, the following members are pushed back, each to directly behind its predecessor.
+// arrange assigns positions to order[from:to] so that their ranks follow the order of the slice. If there is not enough
+// room, it shifts the following members back, each to just after its predecessor.
 func arrange(order []*entry, from, to int, positions map[string]int64) {
 	last := int64(0)
 	for i, rank := range ranksBetween(order, from, to) {
@@ -108,10 +109,9 @@ func arrange(order []*entry, from, to int, positions map[string]int64) {
 	}
 }
 
-// ranksBetween returns ranks for order[from:to] that are between the ranks of its neighbors. The
-// range must not be the whole order. The ranks are spread evenly, or one nanosecond apart if there
-// is no gap. At the end of the order they are also one nanosecond apart, so that members created
-// later come after them.
+// ranksBetween returns ranks for order[from:to] that lie between those of the neighboring entries. The range must not
+// cover the whole slice. Ranks are spaced evenly, or one nanosecond apart if there is no room. They are also one
+// nanosecond apart at the end of the queue, so that members created later sort after them.
 func ranksBetween(order []*entry, from, to int) []int64 {
 	n := int64(to - from)
 	var start, step int64
@@ -133,8 +133,8 @@ func ranksBetween(order []*entry, from, to int) []int64 {
 	return ranks
 }
 
-// penalty returns the difference between a moved member's rank and its recorded position. The values are part of the
-// record format.
+// penalty returns the priority-dependent offset that is added to a moved member's stored position to get its rank.
+// Stored positions depend on these values, so they must not change.
 func penalty(e *entry) int64 {
 	switch e.Priority {
 	case request.PriorityHigh:

@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// Plan returns the members that get a permit now, and the members that must release their permits. It
-// changes no member. The caller sets HasPermit when it notifies a member of its permit, and clears HasPermit
-// when the member confirms the release. Until then no other member gets that permit, and the next
-// plan revokes it again.
+// Plan returns the members to grant a permit to run, and the members whose permits must be revoked. It does not update
+// the members. The caller sets HasPermit when it notifies a member of its permit, and clears it when the member
+// confirms the release. Until then, the permit is not given to another member, and Plan keeps listing it as revoked.
 func Plan(s State, m *Members, now time.Time) (grant, revoke []string) {
 	m.sort(s)
 	p := planner{spec: s.Spec, now: now, free: s.Spec.slots(len(m.order)), kept: map[*entry]bool{}}
@@ -48,8 +47,8 @@ type planner struct {
 	grant []string
 }
 
-// keep lets the members that hold permits keep them. If the limit was lowered, only the first of
-// these members keep their permits. Members with losesPermit must compete for a permit again.
+// keep lets the members that already have a permit to run keep it, in queue order and up to the group's limit. A member
+// that another was moved ahead of must compete for a permit again.
 func (p *planner) keep(holders []*entry) {
 	for _, e := range holders {
 		if p.free > 0 && !e.losesPermit && (p.runnable(e) || p.holdsPosition(e)) {
@@ -69,7 +68,7 @@ func (p *planner) fill(order []*entry) {
 		case p.kept[e], !p.runnable(e) && !p.holdsPosition(e):
 			continue
 		case e.HasPermit:
-			// The member was due to lose its permit, but a permit is still free for it.
+			// The member was about to lose its permit, but there is room for it to keep running.
 			e.losesPermit = false
 			p.kept[e] = true
 		case p.runnable(e):

@@ -37,7 +37,8 @@ func (s Spec) timetable() link.Timetable {
 // isOpen reports whether members may run now.
 func (s Spec) isOpen(now time.Time) bool { return s.timetable().At(now).Down > 0 }
 
-// NextPlan returns when Plan must be called again if nothing else happens, zero for never.
+// NextPlan returns the time at which Plan must next be called if no other event occurs, or the zero time if there is
+// none.
 func NextPlan(s State, m *Members, now time.Time) time.Time {
 	next := m.NextDelay(now)
 	if change := s.Spec.timetable().Next(now); !change.IsZero() && (next.IsZero() || change.Before(next)) {

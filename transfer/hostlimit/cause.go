@@ -30,8 +30,8 @@ func (s Status) Cause() Cause {
 	return ByConnections
 }
 
-// IsStricterThan reports whether a job is blocked by its own limits, which s describes, rather than by its host's
-// limits.
+// IsStricterThan reports whether the job-specific limits described by s are the bottleneck, rather than the limits of
+// the host.
 func (s Status) IsStricterThan(host Status) bool {
 	if !host.PausedUntil.IsZero() {
 		return false

@@ -5,13 +5,14 @@ import "time"
 const (
 	// periodServed is the number of successful requests needed to measure a host's capacity.
 	periodServed = 8
-	// Rate cuts are considered futile if rejections continue below futileFraction of the capacity. Clients that share a
-	// limit take capacity from each other, so sharedFutileFraction applies if the limit appears to be shared.
+	// Lowering the request rate is considered futile if rejections continue at rates below futileFraction of the host's
+	// measured capacity. sharedFutileFraction is used instead if other clients appear to share the limit, since they
+	// use up part of the capacity.
 	futileFraction       = 0.75
 	sharedFutileFraction = 0.4
 	// shareResponses is the number of responses over which the rejection ratio is averaged.
 	shareResponses = 64
-	// maxExcess is the number of rejections above the tolerated ratio after which rate cuts resume.
+	// maxExcess is how many rejections beyond the tolerated ratio are allowed before the rate is lowered again.
 	maxExcess = 5
 )
 
@@ -23,22 +24,23 @@ const (
 // Any burst allowance is used up by then, so a real limit is at least that high and cannot explain rejections at a
 // lower rate.
 type cutCheck struct {
-	// began is the send time of the rejected request that started the current measurement, or zero.
+	// began is when the current measurement of the host's capacity started, or zero. A measurement starts when a
+	// request that is later rejected is sent.
 	began  time.Time
 	served float64
-	// capacity is the highest measurement, in requests per second.
+	// capacity is the highest rate at which the host has been measured to serve requests, per second.
 	capacity float64
-	// shared is the last time the limit appeared to be shared: another node was rejected, or undoing the cuts proved
-	// wrong.
+	// shared is the last time the host's limit appeared to be shared with other clients, because another node was
+	// rejected or rejections increased after the rate was restored.
 	shared time.Time
 	// share is the moving average of the rejection ratio over recent responses.
 	share, responses float64
-	// tolerated is the rejection ratio that triggers no cut, or 0 unless the cuts were undone. excess counts recent
-	// rejections above that ratio.
+	// tolerated is the fraction of requests that may be rejected without lowering the rate. It is 0 unless lowering the
+	// rate turned out not to help and was undone. excess counts recent rejections beyond that fraction.
 	tolerated, excess float64
 }
 
-// add records a response to a request that was sent since the last cut.
+// add records the outcome of a request that was sent after the rate was last lowered.
 func (c *cutCheck) add(o Outcome) {
 	refused := 1.0
 	if o == Served {
@@ -50,11 +52,12 @@ func (c *cutCheck) add(o Outcome) {
 	c.excess = max(c.excess+refused-c.tolerated, 0)
 }
 
-// tolerates reports whether the cuts were undone and rejections have not become more frequent since.
+// tolerates reports whether the current rejections should be accepted without lowering the rate. That is the case if
+// lowering it did not help before and rejections have not become more frequent since.
 func (c *cutCheck) tolerates() bool { return c.tolerated > 0 && c.excess <= maxExcess }
 
-// shouldUndo is called when the rejection e is about to cut the rate. It reports whether the earlier cuts were futile,
-// which includes the case that broken files explain the rejections.
+// shouldUndo reports whether earlier rate reductions were futile and should be undone, for example because the
+// rejections are caused by broken files. It is called when the rejection e is about to lower the rate again.
 func (c *cutCheck) shouldUndo(e Event, rate float64, brokenFiles bool) bool {
 	switch {
 	case c.tolerated > 0: // the host has a limit after all
@@ -65,7 +68,8 @@ func (c *cutCheck) shouldUndo(e Event, rate float64, brokenFiles bool) bool {
 		return false
 	}
 	if c.served >= periodServed {
-		// The host may have been about to allow one more request when the measurement began.
+		// Do not count the first served request. The host may have been just about to allow it when the measurement
+		// began, which would overstate the rate.
 		c.capacity = max(c.capacity, (c.served-1)/e.Now.Sub(c.began).Seconds())
 		c.began = e.Began
 		c.served = 0

@@ -5,13 +5,15 @@ const (
 	// succeeded on this server before.
 	trialRepeats  = 2
 	provenRepeats = 8
-	// After maxUpheld consecutive requests stay forbidden despite retries, a 403 is treated as final.
+	// maxUpheld is the number of consecutive requests that must keep getting a 403 despite retries before a 403 is
+	// treated as final.
 	maxUpheld = 8
 )
 
 // Denials tracks, for one login, the results of retrying requests that got a 403.
 type Denials struct {
-	// Lifted is set once a retry succeeds. Upheld counts the requests that stayed forbidden since then.
+	// Lifted is set once a request that got a 403 succeeds on retry, which shows that the server uses 403 for
+	// throttling. Upheld counts the requests since then that kept getting a 403.
 	Lifted bool
 	Upheld int
 }

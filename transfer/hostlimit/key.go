@@ -22,8 +22,8 @@ func KeyOf(p place.Place) Key {
 // IsBucket reports whether k names a bucket.
 func (k Key) IsBucket() bool { return strings.Contains(string(k), "://") }
 
-// IsWork reports whether k identifies a job's or remote's own limits for a host. Such a key consists of the host's key,
-// a space and a name.
+// IsWork reports whether k identifies limits that apply only to one job or remote, rather than to a host as a whole.
+// Such a key consists of the host's key, a space and a name.
 func (k Key) IsWork() bool { return strings.Contains(string(k), " ") }
 
 // ForWork returns the key for the named job's or remote's own limits for the host k.

@@ -7,33 +7,35 @@ import (
 )
 
 const (
-	// Initial connection limits. Each successful response adds one connection.
+	// Initial connection limits. The limit grows by one with each successful response.
 	firstServerConnections = 8
 	firstBucketConnections = BucketConnections
 
-	// Limits are lowered when refusalsToLower distinct requests were rejected and rejections exceed toleratedShare of
-	// recent responses. This keeps a broken file or a rare failure from slowing down other requests.
+	// Limits are lowered once requests for refusalsToLower different resources have been rejected and rejections make
+	// up more than toleratedShare of recent responses. This keeps a broken file or an occasional failure from slowing
+	// down other requests.
 	refusalsToLower = 3
 	toleratedShare  = 0.1
 	// burstRate is the rate of successful requests per second at or above which a 403 may be rate limiting.
 	burstRate = 5
 
-	// decrease is the factor by which limits are lowered. They recover by growthPerSecond, capped at growthPerRequest,
-	// which keeps rejections rare on hosts that allow very few requests.
+	// decrease is the factor by which limits are lowered. They then recover by growthPerSecond each second, but by at
+	// most growthPerRequest per request, which keeps rejections rare on hosts with very low limits.
 	decrease         = 0.75
 	growthPerSecond  = 0.05
 	growthPerRequest = 0.007
-	// connectionGrowth is added for each round of requests that uses all connections.
+	// connectionGrowth is how much the connection limit grows with each round of requests that uses all allowed
+	// connections.
 	connectionGrowth = 0.05
-	// The rate stays at or above cautiousRate while rejections may be caused by broken files or an outage, and never
-	// drops below leastRate.
+	// cautiousRate is the minimum request rate while rejections might be caused by broken files or an outage rather
+	// than by load. leastRate is the absolute minimum.
 	cautiousRate = 5
 	leastRate    = 0.2
 
 	// stuckInterval is how often a connection is added while long requests occupy all existing ones.
 	stuckInterval = 5 * time.Second
-	// A connection limit learned from a server is first retested after firstHold, then with exponential backoff up to
-	// maxHold.
+	// After a server rejects a connection, an additional connection is tried again after firstHold. The delay grows
+	// exponentially up to maxHold.
 	firstHold = 10 * time.Second
 	maxHold   = 10 * time.Minute
 )
@@ -57,7 +59,7 @@ const (
 	TooManyConnections
 	// Stuck indicates that all allowed connections have been busy for a while and requests are waiting.
 	Stuck
-	// Warned indicates that the host rejected another node.
+	// Warned indicates that the host rejected requests from another node in the cluster.
 	Warned
 )
 
@@ -82,23 +84,25 @@ type Learner struct {
 	Lowered time.Time
 
 	connections float64
-	// rate is 0 unless it was lowered. It grows quickly up to threshold, and slowly beyond.
+	// rate is the request rate limit, or 0 if no limit has been imposed. It grows quickly up to threshold and slowly
+	// after that.
 	rate, threshold float64
-	// throttles is set once rejections are known to be caused by load.
+	// throttles is set once the host is known to reject requests because of load.
 	throttles bool
 	// progressed is set if a request was served since the limits were lowered.
 	progressed bool
-	// alarmed is the time of the last counted rejection, and widened is the last time a Stuck event added a connection.
+	// alarmed is the time of the last rejection that counted toward lowering the limits. widened is the last time a
+	// Stuck event raised the connection limit.
 	alarmed, widened time.Time
 
 	served, refused Meter
 	cuts            cutCheck
-	// pending holds the subjects rejected since the limits were lowered.
+	// pending holds hashes of the resources that were rejected since the limits were last lowered.
 	pending [refusalsToLower]uint64
 	earlier refusedFiles
 
-	// ceiling is the number of connections that the server accepted, or 0 if there is no known limit. It is raised at
-	// heldUntil.
+	// ceiling is the maximum number of connections that the server is known to accept, or 0 if no limit is known. A
+	// higher number is not tried until heldUntil.
 	ceiling   int
 	hold      time.Duration
 	heldUntil time.Time
@@ -183,7 +187,7 @@ func (l *Learner) onServed(e Event) {
 	}
 }
 
-// setRate changes the rate, and the connections in proportion.
+// setRate sets the request rate and scales the connection limit by the same factor.
 func (l *Learner) setRate(rate float64) {
 	l.connections *= rate / l.rate
 	l.rate = min(rate, maxRequestRate)
@@ -203,8 +207,9 @@ func (l *Learner) hasBrokenFiles(now time.Time) bool {
 	return l.earlier.failedRetries >= servedRetryWeight && l.served.Rate(now) >= 1
 }
 
-// MayBeginBan reports whether a rejection counts toward a new ban. It does not if broken files explain it, because
-// their retries would become the ban's probes and block the good files.
+// MayBeginBan reports whether a rejection suggests that the host has started rejecting all requests. It returns false
+// if broken files explain the rejection, because retries of those files would then be used as probes and would block
+// the other files.
 func (l *Learner) MayBeginBan(e Event) bool { return !l.isBrokenFile(e) && !l.hasBrokenFiles(e.Now) }
 
 func (l *Learner) onRefused(e Event) {
@@ -227,7 +232,8 @@ func (l *Learner) onRefused(e Event) {
 	}
 }
 
-// counts reports whether a rejection provides new information about the current limits.
+// counts reports whether the rejection e should count toward lowering the limits. It does not if the request was sent
+// before they were last lowered, or if its file was already counted or appears to be broken.
 func (l *Learner) counts(e Event) bool {
 	if !e.Began.After(l.Lowered) || slices.Contains(l.pending[:], e.Subject) || l.isBrokenFile(e) {
 		return false
@@ -245,12 +251,14 @@ func (l *Learner) lower(e Event) {
 		l.rate = 0
 		l.connections = max(l.connections, firstServerConnections)
 	case l.rate == 0:
-		// A burst says little about the allowed rate, so keep increasing the rate quickly.
+		// The rate was not limited until now. An initial burst says little about the sustained rate that the host
+		// allows, so let the rate grow back quickly.
 		l.rate = max(decrease*served, cautiousRate)
 		l.threshold = maxRequestRate
 		l.connections = min(l.connections, float64(e.InUse)) * decrease
 	case !l.progressed:
-		// The host is down, or a quota is exhausted. Once the [Pause] ends, the rate recovers quickly from here.
+		// No request has succeeded since the last reduction, so the host is down or a quota is exhausted. The rate will
+		// recover quickly once the [Pause] ends.
 		l.setRate(max(l.rate/2, min(l.rate, cautiousRate)))
 	default:
 		used := min(l.rate, max(2*served, cautiousRate))
@@ -284,7 +292,7 @@ func (l *Learner) onTooManyConnections(e Event) {
 	l.progressed = false
 }
 
-// raiseCeiling tries one more connection each second, once the ceiling has been held for long enough.
+// raiseCeiling raises the learned connection limit by one per second once its hold period has expired.
 func (l *Learner) raiseCeiling(now time.Time) {
 	switch {
 	case l.ceiling == 0, now.Before(l.heldUntil):
@@ -308,8 +316,8 @@ func (l *Learner) onStuck(now time.Time) {
 	}
 }
 
-// onWarned adopts another node's limits, so that this node avoids its own initial rejections. A node that already has a
-// rate limit keeps it, because otherwise one overload would lower the limits several times.
+// onWarned adopts the limits that another node learned, so that this node does not have to be rejected first. If this
+// node already has a rate limit, it keeps it; otherwise a single overload would lower the limits several times.
 func (l *Learner) onWarned(e Event) {
 	l.cuts.shared = e.Now
 	if l.rate > 0 || e.Limits.RequestRate == 0 {

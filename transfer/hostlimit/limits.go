@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// ServerConnections is the default limit on the connections of all nodes to a web or file server.
+	// ServerConnections is the default cluster-wide limit on connections to a web or file server.
 	ServerConnections = 32
-	// BucketConnections is the default limit on the connections of each node to a bucket. At 100 ms for each
-	// request it allows more small files per second than two cores can copy.
+	// BucketConnections is the default per-node limit on connections to a bucket. At 100 ms per request, it allows more
+	// small files per second than two cores can copy.
 	BucketConnections = 256
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// During a ban, the probe interval doubles from firstProbeInterval to maxProbeInterval. The maximum is long enough to
-// outlast a ban that each request extends by a minute.
+// While a host rejects all requests, the interval between probes doubles from firstProbeInterval up to
+// maxProbeInterval. The maximum is long enough to wait out a host that restarts a one-minute ban on every request.
 const (
 	firstProbeInterval = 500 * time.Millisecond
 	maxProbeInterval   = 90 * time.Second
@@ -23,20 +23,22 @@ func MaxBanWait(retries int) time.Duration {
 // called a ban. During a ban, single requests are sent as probes, as in a circuit breaker. The zero value blocks
 // nothing.
 type Pause struct {
-	// Asked is the Retry-After time that the host sent to this node, and told is the one it sent to another node.
+	// Asked is the Retry-After time that the host sent to this node. told is the Retry-After time reported by another
+	// node.
 	Asked, told time.Time
-	// Lasted is the sum of the intervals that preceded rejected probes.
+	// Lasted is how long the ban has lasted so far, measured as the sum of the delays before the probes that were
+	// rejected.
 	Lasted time.Duration
 	// Refusal is the outcome of the last rejected request.
 	Refusal Outcome
 
-	// refused holds the most recent distinct subjects that were rejected consecutively.
+	// refused holds hashes of the last few distinct resources in the current streak of rejections.
 	refused [refusalsToLower]uint64
 	// banned is when the ban began, or zero.
 	banned, nextProbe time.Time
-	// interval is the delay after the last probe, and previous is the delay before it.
+	// interval is the current delay between probes, and previous is its prior value.
 	interval, previous time.Duration
-	// hurried is set once a probe was sent ahead of schedule.
+	// hurried is set once a probe was allowed early because a connection was freed; see [Pause.Freed].
 	hurried bool
 }
 
@@ -58,8 +60,8 @@ func (p *Pause) Sent(now time.Time) {
 	}
 }
 
-// Freed records that a successful request finished. A host that only limits connections then has a free one, so the
-// first such call during a ban allows an immediate probe.
+// Freed records that a successful request has released its connection. The first call during a ban allows an immediate
+// probe, because the host may only be limiting the number of connections.
 func (p *Pause) Freed(now time.Time) {
 	if p.IsBan() && !p.hurried {
 		p.hurried = true

@@ -4,10 +4,10 @@ package hostlimit
 // lets some retries through, whereas broken files always fail.
 const servedRetryWeight = 30
 
-// refusedFiles tracks a sample of the subjects whose last request was rejected, and the outcomes of their retries. The
-// zero value is ready to use.
+// refusedFiles tracks a sample of the resources whose last request was rejected, and whether retrying them succeeds.
+// The zero value is ready to use.
 type refusedFiles struct {
-	// tags is a hash table in which a subject replaces any other with the same index.
+	// tags is a hash table of rejected resources. On a collision, the new entry overwrites the old one.
 	tags [1024]uint16
 	// failedRetries increases with each rejected retry and decreases with each successful one.
 	failedRetries int

@@ -11,21 +11,22 @@ const (
 	maxSpacing   = 2 * time.Second
 	// spacingMemory is how long the state is kept. It exceeds the delay between a transfer's attempts.
 	spacingMemory = 15 * time.Minute
-	// subjectsOfAFile is the number of distinct names that transferring one file may involve, including folders and
-	// temporary files.
+	// subjectsOfAFile is the number of distinct resources that may be requested to transfer a single file, including
+	// folders and temporary files.
 	subjectsOfAFile = 8
 )
 
-// Spacing determines the delay needed between the requests for a single file. A server that allows no bursts rejects
-// every attempt at the same request, which a [Learner] cannot distinguish from a broken file. Since the file may really
-// be broken, the delay is dropped as soon as the login makes other requests. The zero value has no delay.
+// Spacing determines the delay between the requests needed to transfer a single file. A server that allows no bursts
+// rejects the same request in every attempt, which a [Learner] cannot distinguish from a broken file. Since the file
+// may really be broken, the delay is dropped as soon as other files are requested with the same credentials. The zero
+// value imposes no delay.
 type Spacing struct {
 	pause time.Duration
-	// served is the time of the last response, or zero if it was a rejection. refused is the time of the last rejection
-	// that closely followed a successful request.
+	// served is the time of the last response, or zero if that response was a rejection. refused is the last time that
+	// a request was rejected right after a successful one, which suggests that the server allows no bursts.
 	served, refused time.Time
-	// subjects holds the resources requested since the first such rejection, and wasRefused marks those that were
-	// rejected.
+	// subjects holds the resources requested since the first rejection that closely followed a successful request.
+	// wasRefused marks those that were rejected.
 	subjects   [subjectsOfAFile]uint64
 	wasRefused [subjectsOfAFile]bool
 }
@@ -33,10 +34,11 @@ type Spacing struct {
 // Next returns the earliest start time for a request when the login has no other requests in progress.
 func (s Spacing) Next() time.Time { return s.served.Add(s.pause) }
 
-// AwaitsRetry reports whether the state is still needed for the next attempt.
+// AwaitsRetry reports whether a rejection is recent enough that s must be kept for the transfer's next attempt.
 func (s Spacing) AwaitsRetry(now time.Time) bool { return now.Sub(s.refused) < spacingMemory }
 
-// After returns the state after a response.
+// After returns s updated for the response e. The delay grows if requests for the same file keep being rejected right
+// after a successful one.
 func (s Spacing) After(e Event) Spacing {
 	if e.InUse > 1 || !s.AwaitsRetry(e.Now) || s.indexFor(e.Subject) < 0 {
 		s = Spacing{served: s.served}

@@ -80,7 +80,9 @@ func (s *Status) add(part Status) {
 	s.Waiting = append(s.Waiting, part.Waiting...)
 }
 
-// addUnleased raises Allowed from the sum of the nodes' leased shares to the total available to them.
+// addUnleased corrects s.Allowed in a merged status. Adding up the nodes' reports gives only the part of the host's
+// limits that they currently lease, so it is raised to the total available to them. It does nothing while the host is
+// throttled.
 func (s *Status) addUnleased() {
 	switch {
 	case s.Throttled:

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Period is how often a budget is renewed.
+// Period is the interval at which a data budget resets.
 type Period string
 
 // Period values.
@@ -29,7 +29,8 @@ type Budget struct {
 // Limited reports whether there is a limit.
 func (b Budget) Limited() bool { return b.Bytes > 0 }
 
-// unreserved returns how many bytes transfers of all cost policies may use.
+// unreserved returns the number of bytes in the budget that any transfer may use, that is, excluding the reserve for
+// the cost policy ALWAYS.
 func (b Budget) unreserved() int64 { return b.Bytes - b.Bytes/100*int64(b.Reserve) }
 
 // Bounds returns the start and the end of the period that contains now, in now's location.
@@ -44,15 +45,15 @@ func (b Budget) Bounds(now time.Time) (start, end time.Time) {
 	return start, b.periodStart(now, month+1)
 }
 
-// periodStart returns the start of the period that begins in a month of now's year.
+// periodStart returns the start of the budget period that begins in the given month of the current year.
 func (b Budget) periodStart(now time.Time, month time.Month) time.Time {
 	first := time.Date(now.Year(), month, 1, 0, 0, 0, 0, time.UTC)
 	day := min(max(b.FirstDay, 1), daysIn(first.Year(), first.Month()))
 	return clockTime(now.Location(), first.Year(), first.Month(), day, 0)
 }
 
-// Usage holds the bytes used in recent periods, most recently added first. Periods are identified by their start time,
-// so that the right period is used after the clock is set forward and back.
+// Usage holds the number of bytes used in recent budget periods, most recently added first. Periods are keyed by start
+// time, so usage is still attributed correctly if the clock is set forward and then back.
 type Usage []PeriodUsage
 
 // PeriodUsage is the number of bytes used in one period.

@@ -16,16 +16,16 @@ type Class string
 const (
 	// Free links have no restrictions.
 	Free Class = "free"
-	// Metered links block transfers with the cost policy UNRESTRICTED_ONLY. They delay other transfers while the budget
-	// is being consumed ahead of schedule.
+	// Metered links block transfers with the cost policy UNRESTRICTED_ONLY. They delay other transfers while the data
+	// budget is being used too quickly to last the whole period.
 	Metered Class = "metered"
-	// Expensive links are for transfers with the cost policy ALWAYS.
+	// Expensive links may be used only by transfers with the cost policy ALWAYS.
 	Expensive Class = "expensive"
 )
 
 // Link is a network connection whose limits are shared by all transfers that use it.
 type Link struct {
-	// Name is empty for the limits of the node itself.
+	// Name is the link's name. It is empty for the link that represents the node's own limits.
 	Name string
 	// Rates holds the maximum rates, which apply regardless of the schedule.
 	Rates     Rates
@@ -34,15 +34,15 @@ type Link struct {
 	Location *time.Location
 	Class    Class
 	Budget   Budget
-	// Price is per GB (10⁹ bytes), only for display.
+	// Price is the cost per GB (10⁹ bytes). It is used only for display.
 	Price float64
 	// Hosts lists the hosts that are reached over this link, as names or as *.example.com for all
 	// subdomains. A link without hosts applies to all hosts that no other link names.
 	Hosts []string
 }
 
-// RatesAt returns the link's rates at now. If opened is true, a user has opened the link (see
-// [Opening]), and its schedule is ignored.
+// RatesAt returns the link's rate limits at time now. If opened is true, the schedule is ignored because a user has
+// overridden it; see [Opening].
 func (l *Link) RatesAt(now time.Time, opened bool) Rates {
 	if opened {
 		return l.Rates
@@ -62,7 +62,7 @@ type Query struct {
 
 // Decision specifies whether a transfer may use a link.
 type Decision struct {
-	// Pause is the reason to wait, "" if the transfer may run.
+	// Pause is the reason the transfer must wait, or "" if it may run.
 	Pause transfer.PauseReason
 	// Until is when the transfer may resume, or zero if that does not depend on time. Message
 	// explains the decision.
@@ -146,7 +146,7 @@ func FormatTime(now, t time.Time) string {
 	return t.Format("Mon 2 Jan 15:04 MST")
 }
 
-// Find returns the link with the most specific pattern for a host, nil if there is none.
+// Find returns the link with the most specific pattern that matches host, or nil if there is none.
 func Find(links []*Link, host string) *Link {
 	var found *Link
 	best := -1
@@ -159,8 +159,8 @@ func Find(links []*Link, host string) *Link {
 	return found
 }
 
-// matches returns the length of the longest pattern that matches host, 0 for a link without
-// patterns, and -1 for no match.
+// matches returns how specifically the link applies to host: the length of its longest matching pattern, 0 if the link
+// has no patterns and so applies to any host, or -1 if it does not apply.
 func (l *Link) matches(host string) int {
 	if len(l.Hosts) == 0 {
 		return 0

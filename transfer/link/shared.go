@@ -8,7 +8,7 @@ import (
 // Shared is the state of a link that all nodes share.
 type Shared struct {
 	Usage Usage `record:"usage"`
-	// Openings are the most recent openings, newest first.
+	// Openings lists the most recent manual overrides, newest first.
 	Openings []Opening `record:"openings"`
 }
 
@@ -23,13 +23,15 @@ type Opening struct {
 // maxOpenings is the maximum number of entries in Shared.Openings.
 const maxOpenings = 20
 
-// Opened returns the state with one more opening.
+// Opened returns a copy of s that records o as the most recent manual override of the link's restrictions. The oldest
+// override is dropped if the list is full.
 func (s Shared) Opened(o Opening) Shared {
 	s.Openings = slices.Insert(slices.Clone(s.Openings[:min(len(s.Openings), maxOpenings-1)]), 0, o)
 	return s
 }
 
-// OpenUntil returns when the most recent [Opening] expires, or the zero time if there is none.
+// OpenUntil returns when the most recent manual override of the link's restrictions expires, or the zero time if there
+// is none; see [Opening].
 func (s Shared) OpenUntil() time.Time {
 	if len(s.Openings) == 0 {
 		return time.Time{}

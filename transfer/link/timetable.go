@@ -132,7 +132,7 @@ func parseDay(text string) (time.Weekday, error) {
 	return 0, fmt.Errorf("invalid day %q; use Mon, Tue, Wed, Thu, Fri, Sat or Sun", text)
 }
 
-// ParseRates parses rates without times, as [ParseTimetable] does.
+// ParseRates parses upload and download rates in the format used by [ParseTimetable], but without a time of day.
 func ParseRates(text string) (Rates, error) { return parseRates(text, parseRate) }
 
 // parseRates reads "10M" for both directions, or "1M:10M" for up and down.
@@ -149,7 +149,8 @@ func parseRates(text string, parse func(string) (int64, error)) (Rates, error) {
 	return Rates{Down: downRate, Up: upRate}, err
 }
 
-// parseRate parses a rate without a time. It rejects 0, which other tools use to mean no limit.
+// parseRate parses a single rate that is not part of a schedule. It rejects 0 as ambiguous, because other tools use 0
+// to mean no limit.
 func parseRate(text string) (int64, error) {
 	if strings.EqualFold(text, "off") {
 		return Unlimited, nil
@@ -209,7 +210,7 @@ func (t Timetable) At(now time.Time) Rates {
 	return rates
 }
 
-// Next returns the time of the next change, zero for never.
+// Next returns the time of the next rate change, or the zero time if there is none.
 func (t Timetable) Next(now time.Time) time.Time {
 	for _, m := range t.changesNear(now) {
 		if m.at.After(now) {
@@ -224,7 +225,8 @@ func (t Timetable) HasNoRates() bool {
 	return !slices.ContainsFunc(t.changes, func(c weeklyChange) bool { return c.rates != Rates{} && c.rates != Rates{Unlimited, Unlimited} })
 }
 
-// NextOpen returns the time of the next change to a rate above 0, zero for never.
+// NextOpen returns the next time at which the rate for direction d changes to a nonzero value, or the zero time if
+// there is none.
 func (t Timetable) NextOpen(now time.Time, d request.Direction) time.Time {
 	for _, m := range t.changesNear(now) {
 		if m.at.After(now) && m.rates.Of(d) > 0 {

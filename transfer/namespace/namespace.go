@@ -42,9 +42,8 @@ func CheckName(name string) *errcode.Error {
 	return nil
 }
 
-// Qualify returns the qualified form of a plain id in the namespace ns, which is a valid name or ""
-// for [Default]. The empty id stays empty. For any id the result belongs to ns, so an id from a
-// caller cannot name a record of another namespace.
+// Qualify returns id qualified with the namespace ns, which must be a valid name or "" for [Default]. An empty ID stays
+// empty. The result always belongs to ns, so a caller cannot craft an ID that refers to another namespace.
 func Qualify(ns, id string) string {
 	ns = cmp.Or(ns, Default)
 	if id == "" || (ns == Default && !strings.HasPrefix(id, marker)) {
@@ -75,7 +74,8 @@ func Plain(qualified string) string {
 	return id
 }
 
-// Derive applies derive to the plain form of an id, and returns the result in the id's namespace.
+// Derive builds a new ID from an existing one, in the same namespace. It calls derive with the unqualified ID and
+// qualifies the result.
 func Derive(qualified string, derive func(plain string) string) string {
 	ns, id := Split(qualified)
 	return Qualify(ns, derive(id))

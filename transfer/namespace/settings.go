@@ -9,9 +9,9 @@ import (
 // Settings specifies the resources that a namespace's jobs may use. Its slices are never modified.
 type Settings struct {
 	Name string
-	// Roots are the absolute paths of the folders with the namespace's files. They are inside the
-	// roots of the node. [Default] has no roots of its own: it uses the node's roots, except for
-	// the roots of other namespaces.
+	// Roots lists the absolute paths of the folders that the namespace may access. They must be inside the node's
+	// roots. [Default] has no roots of its own; it may access everything in the node's roots that does not belong to
+	// another namespace.
 	Roots []string
 	// EgressAllow lists the networks that the namespace may connect to in addition to public addresses. [Default] uses
 	// the node's list instead.
@@ -27,8 +27,7 @@ type Settings struct {
 // Directory returns the current settings of namespaces. Implementations must be safe for concurrent
 // use and must not block, because actors call them.
 type Directory interface {
-	// Lookup returns the settings of a namespace, and false if it does not exist. [Default] always
-	// exists.
+	// Lookup returns the settings for the named namespace and reports whether it exists. [Default] always exists.
 	Lookup(name string) (Settings, bool)
 	// All returns the settings of all namespaces, [Default] included, sorted by name. The caller
 	// must not modify the slice.

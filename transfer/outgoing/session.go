@@ -20,7 +20,7 @@ type Session struct {
 	CRC64  uint64 `record:"crc64"`
 	// Synced is the number of confirmed bytes that an SFTP server flushed to disk.
 	Synced int64 `record:"synced"`
-	// Parts are the parts that were sent out of order, by number.
+	// Parts lists the parts that were sent out of order, sorted by number.
 	Parts []SessionPart `record:"parts"`
 	// PartSize is the size of each entry in Parts, or 0 if bytes are sent in order. Concatenate is set if each part is
 	// a separate upload and the parts are concatenated at the end.
@@ -31,11 +31,12 @@ type Session struct {
 	MaxAppend int64 `record:"max_append"`
 	// Checksum is the checksum algorithm for appended data, or "" for none.
 	Checksum string `record:"checksum"`
-	// Expires is when the server deletes the upload, zero if that is not known.
+	// Expires is when the server will delete the upload, or zero if unknown.
 	Expires time.Time `record:"expires"`
 	// Sent is set if the request with the whole content was sent and may have been executed.
 	Sent bool `record:"sent"`
-	// Exposed is set if an earlier attempt of an in-place upload may have written the destination.
+	// Exposed is set if an earlier attempt may have written directly to the destination file, as an in-place upload
+	// does.
 	Exposed bool `record:"exposed"`
 }
 
@@ -58,7 +59,8 @@ func (s *Session) Bytes() int64 {
 	return n
 }
 
-// find returns the index of a part, or where it would be.
+// find returns the index of the part with the given number, or the index at which it would be inserted, and reports
+// whether it was found.
 func (s *Session) find(number int) (int, bool) {
 	return slices.BinarySearchFunc(s.Parts, number, func(p SessionPart, n int) int { return cmp.Compare(p.Number, n) })
 }
@@ -69,16 +71,16 @@ func (s *Session) Has(number int) bool {
 	return found
 }
 
-// MustBeReplaced reports whether an upload that would resume at offset must open a new session instead. Writing from
-// offset 0 truncates the temporary file, and the server might execute an interrupted write of that kind during the next
-// attempt.
+// MustBeReplaced reports whether an upload that would resume at offset must open a new session instead. A write at
+// offset 0 truncates the temporary file, and if such a write was interrupted, the server might still execute it during
+// the next attempt.
 func (s *Session) MustBeReplaced(offset int64) bool {
 	return s.Protocol.WritesFiles() && s.URL != "" && offset == 0
 }
 
-// Leftovers returns the URLs that must be deleted on the server. They include abort, a presigned upload's abort URL,
-// even if the transfer never ran, because the user created that upload. abort is omitted once the upload is removed,
-// which leaves the session with a protocol but no part size.
+// Leftovers returns the URLs of the server resources that must be cleaned up. abort is the abort URL of a presigned
+// upload, or "". It is included even if the transfer never ran, because the user has already created that upload. It is
+// omitted once the upload has been removed, which is indicated by a session with a protocol but no part size.
 func (s *Session) Leftovers(abort string) (urls []string) {
 	if s.URL != "" {
 		urls = append(urls, s.URL)

@@ -17,11 +17,13 @@ import (
 // finished it. Workers are identified by any distinct numbers. A Dispatcher is not safe for
 // concurrent use.
 type Dispatcher struct {
-	// endless is set if the size is unknown, in which case there is a single unbounded run.
+	// endless is set if the content size is unknown, in which case there is a single unbounded range of parts.
 	endless bool
-	// free lists the missing parts that have no worker, as ascending, disjoint, non-adjacent runs.
+	// free lists the missing parts that are not assigned to a worker, as ascending ranges that neither overlap nor
+	// touch.
 	free []run
-	// taken holds the remainder of each worker's run, whose first part is in progress.
+	// taken maps each worker to the range of parts that it has yet to finish. The first part of each range is in
+	// progress.
 	taken map[int]run
 }
 
@@ -30,8 +32,8 @@ type run struct{ first, last int }
 
 func (r run) len() int { return r.last - r.first + 1 }
 
-// NewDispatcher returns a dispatcher for the parts of the plan that are not in the ledger.
-// Content of unknown size is one endless run.
+// NewDispatcher returns a dispatcher for the parts of the plan that are not stored yet according to the ledger. Content
+// of unknown size is treated as a single unbounded range of parts.
 func NewDispatcher(plan Plan, ledger *Ledger) *Dispatcher {
 	d := &Dispatcher{endless: plan.Size == content.UnknownSize, taken: map[int]run{}}
 	last := plan.Count()
@@ -54,9 +56,9 @@ func NewDispatcher(plan Plan, ledger *Ledger) *Dispatcher {
 	return d
 }
 
-// Next assigns a run of parts to a worker that has no run, and returns the run's first and last
-// part. The function least returns the minimum number of parts that are worth taking from a given
-// other worker. Next returns false if there is nothing to assign now; Release may free parts later.
+// Next assigns a range of parts to an idle worker and returns its first and last part. If no parts are free, it takes
+// some from another worker; least returns the minimum number worth taking from that worker. Next returns false if there
+// is nothing to assign now, although Release may free parts later.
 func (d *Dispatcher) Next(worker int, least func(other int) int) (first, last int, ok bool) {
 	if _, busy := d.taken[worker]; busy {
 		return 0, 0, false
@@ -72,8 +74,8 @@ func (d *Dispatcher) Next(worker int, least func(other int) int) (first, last in
 	return r.first, r.last, true
 }
 
-// Take assigns the free run that begins at part to a worker that has no run. It is used when a
-// response that starts there is already open.
+// Take assigns the free range that begins at part to an idle worker. It is used when a response starting at that part
+// is already open.
 func (d *Dispatcher) Take(worker, part int) bool {
 	i := slices.IndexFunc(d.free, func(r run) bool { return r.first == part })
 	if _, busy := d.taken[worker]; busy || i < 0 {
@@ -84,8 +86,8 @@ func (d *Dispatcher) Take(worker, part int) bool {
 	return true
 }
 
-// TakeFrom assigns the missing parts starting at part to a worker that has no run, even if they
-// were assigned to another worker. It returns false if part is finished or in progress.
+// TakeFrom assigns the missing parts starting at part to an idle worker, taking them from another worker if necessary.
+// It returns false if part is finished or in progress.
 func (d *Dispatcher) TakeFrom(worker, part int) bool {
 	if _, busy := d.taken[worker]; busy || d.endless {
 		return false
@@ -110,9 +112,8 @@ func (d *Dispatcher) TakeFrom(worker, part int) bool {
 	return false
 }
 
-// Missing returns the part between first and last at which an additional worker should start. That
-// is the first free part or, if none is free, the middle of another worker's remaining parts in
-// that range. It returns false if there is no such part.
+// Missing returns the part in [first, last] at which an additional worker should start: the first unassigned part or,
+// if there is none, the middle of another worker's remaining parts. It returns false if there is no such part.
 func (d *Dispatcher) Missing(first, last int) (part int, ok bool) {
 	for _, r := range d.free {
 		if part := max(r.first, first); part <= min(r.last, last) {
@@ -158,12 +159,13 @@ func (d *Dispatcher) Holder(part int) int {
 	return 0
 }
 
-// Last returns the last part of a worker's run, which may decrease; 0 if there is none.
+// Last returns the last part assigned to a worker, or 0 if there is none. The result decreases if another worker takes
+// over some of the parts.
 func (d *Dispatcher) Last(worker int) int { return d.taken[worker].last }
 
-// Advance finishes the worker's current part and returns the next part of its run. A run extends
-// into the free parts that follow it, because the open response may contain them. Advance returns
-// false if the run has ended, or if part is not the current part.
+// Advance marks the worker's current part as finished and returns its next part. At the end of its range, the worker is
+// also assigned any free parts that directly follow, because its open response may contain them. Advance returns false
+// if there are no more parts, or if part is not the current part.
 func (d *Dispatcher) Advance(worker, part int) (next int, ok bool) {
 	r, busy := d.taken[worker]
 	if !busy || r.first != part {
@@ -214,7 +216,7 @@ func (d *Dispatcher) join(i int) {
 	}
 }
 
-// pick removes the longest free run.
+// pick removes and returns the longest range of unassigned parts.
 func (d *Dispatcher) pick() (run, bool) {
 	if len(d.free) == 0 {
 		return run{}, false
@@ -230,8 +232,8 @@ func (d *Dispatcher) pick() (run, bool) {
 	return r, true
 }
 
-// steal takes the second half, rounded up, of the longest remaining run of a worker, but never the
-// worker's current part. It skips runs whose half is too small to be worth taking.
+// steal removes and returns the second half of the longest range assigned to a worker. It never takes a part that is in
+// progress, and skips ranges that are too short to be worth splitting.
 func (d *Dispatcher) steal(least func(other int) int) (run, bool) {
 	if d.endless {
 		return run{}, false

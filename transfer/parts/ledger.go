@@ -17,7 +17,7 @@ type Range struct{ Offset, Length int64 }
 // A Ledger is not safe for concurrent use. Copies share memory until one of them changes, so use Clone before handing
 // one off.
 type Ledger struct {
-	// parts are sorted by number, each number once.
+	// parts holds the complete parts, sorted by number and without duplicates.
 	parts []Part
 	// begun holds the stored prefixes of incomplete parts, sorted by number. It has about one element per connection.
 	// Elements are never changed in place.
@@ -84,7 +84,7 @@ func (l *Ledger) Has(n int) bool {
 	return found
 }
 
-// Get returns part n; false if it is not stored.
+// Get returns part n and reports whether it is stored.
 func (l *Ledger) Get(n int) (Part, bool) {
 	if i, found := l.find(n); found {
 		return l.parts[i], true
@@ -172,7 +172,7 @@ func (l *Ledger) Intervals() [][2]int {
 	return out
 }
 
-// Clone returns a ledger that shares nothing with this one.
+// Clone returns a copy of l that can be modified independently.
 func (l *Ledger) Clone() Ledger {
 	return Ledger{parts: slices.Clone(l.parts), begun: l.begun, bytes: l.bytes}
 }

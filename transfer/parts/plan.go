@@ -8,17 +8,17 @@ import (
 // Part size parameters, in bytes.
 const (
 	mebibyte = 1 << 20
-	// minUnknownPart is the minimum size of the first part for content of unknown size, in a store
-	// that has a minimum part size. With a smaller first part, ten thousand growing parts would not
-	// add up to the largest object size.
+	// minUnknownPart is the minimum size of the first part when the content size is unknown and the store has a minimum
+	// part size. Part sizes grow from there, and with a smaller start, 10,000 parts could not hold the largest possible
+	// object.
 	minUnknownPart = 6 * mebibyte
 	// maxGrownPart is the size at which parts stop growing: S3's maximum part size.
 	maxGrownPart = 5 << 30
 	// maxPlannedPart bounds every part, so that no offset overflows.
 	maxPlannedPart = 1 << 40
-	// fineParts is a threshold for the content size, as a number of parts of the preferred size.
-	// Smaller content is cut into parts of half the preferred size, so that connections finish
-	// closer together. For larger content, the time lost at the end of the download is negligible.
+	// Content that is smaller than fineParts parts of the preferred size is split into parts of half that size, so that
+	// connections finish at about the same time. For larger content, the time lost waiting for the last connection is
+	// negligible.
 	fineParts = 256
 	// growAfter is the number of parts after which the part size doubles.
 	growAfter = 1000
@@ -99,10 +99,9 @@ func leastPart(size int64, maxParts int) int64 {
 	return (size-1)/int64(maxParts) + 1
 }
 
-// isFine reports whether content should be cut into parts of half the preferred size; see
-// fineParts. It returns false for a store with a minimum part size, where each part costs a
-// request. It also returns false if the content fits in one part, or if the parts would be under a
-// mebibyte, which costs more than it gains.
+// isFine reports whether content should be split into parts of half the preferred size; see fineParts. It returns false
+// if the store has a minimum part size, since each part then costs a request. It also returns false if the content fits
+// in one part, or if the parts would be under 1 MiB, where the overhead outweighs the benefit.
 func isFine(size int64, l Limits) bool {
 	return l.MinPart <= 1 && l.PreferredPart >= 2*mebibyte &&
 		size > l.PreferredPart && size/fineParts < l.PreferredPart
@@ -127,7 +126,7 @@ func unknownPlan(wanted, minPart, maxPart int64, l Limits) Plan {
 	return Plan{Size: content.UnknownSize, PartSize: p, Growing: true}
 }
 
-// Count returns the number of parts; 0 for empty content and if the size is not known.
+// Count returns the number of parts, or 0 if the content is empty or its size is unknown.
 func (p Plan) Count() int {
 	if p.Size <= 0 || p.PartSize <= 0 {
 		return 0
@@ -181,7 +180,8 @@ func (p Plan) uncut(n int) (offset, size int64) {
 	return offset + int64(rest)*size, size
 }
 
-// steps returns n*size, capped at the size of the content.
+// steps returns the total size of n parts of the given size, capped at the size of the content so that it cannot
+// overflow.
 func (p Plan) steps(n, size int64) int64 {
 	if size > 0 && n > p.Size/size {
 		return p.Size

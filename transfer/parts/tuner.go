@@ -8,17 +8,17 @@ const (
 	// tunerWindow is the minimum time over which a rate is measured. It is below the sample
 	// interval of 50 ms, so that slightly early samples also count.
 	tunerWindow = 40 * time.Millisecond
-	// tunerGain is the fraction of the ideal growth that a step must achieve to be kept. With 0.35,
-	// doubling the connections must give at least 1.35 times the rate.
+	// tunerGain is the fraction of a linear speedup that added connections must achieve to be kept. At 0.35, doubling
+	// the connections must increase the rate by at least 35%.
 	tunerGain = 0.35
-	// tunerClear is the fraction of the ideal growth at which a step is kept immediately, without
-	// waiting for the connections to reach their full speed.
+	// tunerClear is the fraction of a linear speedup at which added connections are kept immediately, without waiting
+	// for them to reach full speed.
 	tunerClear = 0.70
-	// tunerRise is the factor by which a rate must exceed the best rate of this step to count as
+	// tunerRise is the factor by which the rate must exceed its previous peak since connections were added to count as
 	// still rising.
 	tunerRise = 1.05
-	// tunerTrial is how long the rate may stay flat after a step before the step is undone. The
-	// time doubles with each failed step, because connections to distant origins start slowly.
+	// tunerTrial is how long the rate may stay flat before newly added connections are removed again. It doubles each
+	// time that happens, because connections to distant servers ramp up slowly.
 	tunerTrial     = 400 * time.Millisecond
 	tunerTrialMost = 4 * time.Second
 	// tunerHold is the delay between a failed step and the next step. It doubles each time.
@@ -32,7 +32,7 @@ const (
 	// Opening all connections at the start would exceed the limits of many mirrors.
 	tunerSlow = 64e6
 	tunerLeap = 4
-	// tunerComplaintHold is the delay before the next step after an origin rejects a connection.
+	// tunerComplaintHold is how long to wait before adding connections after the server rejects one.
 	tunerComplaintHold = 30 * time.Second
 )
 
@@ -45,22 +45,22 @@ type Tuner struct {
 	// elapsed and bytes are the time and the bytes of the current window.
 	elapsed time.Duration
 	bytes   int64
-	// age is the time since the target last changed, and brought is the number of bytes received in
-	// that time. For origins that send in bursts, the rate is measured over this whole period.
+	// age is the time since the target connection count last changed, and brought is the number of bytes received since
+	// then. They are used to measure the rate of servers that send in bursts.
 	age     time.Duration
 	brought int64
 	// warmedUp is set once the first window after a target change has passed. That window's rate is unreliable.
 	warmedUp bool
 
-	// from is the number of connections before the step that is being evaluated, and base is the
-	// rate before that step. from is 0 if no step is being evaluated.
+	// from is the connection count before the increase that is being evaluated, or 0 if there is no such increase. base
+	// is the rate at that count.
 	from int
 	base float64
-	// best is the highest rate of the step, and rose is when best last increased.
+	// best is the highest rate since connections were last added, and rose is when best last increased.
 	best float64
 	rose time.Duration
-	// trial is how long the rate may stay flat before a step is undone, and hold is the delay after
-	// the next failed step. until is the earliest time for the next step.
+	// trial is how long the rate may stay flat before newly added connections are removed again. hold is how long to
+	// wait before adding more if that happens. until is the earliest time at which more may be added.
 	trial, hold, until time.Duration
 	// careful is set once the origin rejects a connection. Each step then adds only one connection.
 	careful bool
@@ -74,7 +74,8 @@ func NewTuner(most int) *Tuner {
 // Target returns how many connections to use now.
 func (t *Tuner) Target() int { return t.target }
 
-// Max returns how many connections the origin is known to accept.
+// Max returns the maximum number of connections to use. After the server has rejected a connection, this is the current
+// target.
 func (t *Tuner) Max() int {
 	if t.careful {
 		return t.target
@@ -121,13 +122,13 @@ func (t *Tuner) Complain(working int) {
 	}
 }
 
-// Limit lowers the limit for connections, to at least one.
+// Limit lowers the maximum number of connections to most, but not below one.
 func (t *Tuner) Limit(most int) {
 	t.max = min(t.max, max(most, 1))
 	t.setTarget(min(t.target, t.max))
 }
 
-// step tries more connections if a step is due.
+// step increases the target connection count if it is time to try more connections.
 func (t *Tuner) step() {
 	if t.target >= t.max || t.clock < t.until || t.brought == 0 {
 		return
@@ -146,10 +147,10 @@ func (t *Tuner) step() {
 	}
 }
 
-// mean returns the rate since the last change of target.
+// mean returns the average rate, in bytes per second, since the target connection count last changed.
 func (t *Tuner) mean() float64 { return float64(t.brought) / t.age.Seconds() }
 
-// isSlow reports whether the rate per connection is below tunerSlow and no step has failed yet.
+// isSlow reports whether the rate per connection is below tunerSlow and no attempt to add connections has failed yet.
 func (t *Tuner) isSlow() bool {
 	return !t.careful && t.until == 0 && t.mean() < tunerSlow*float64(t.target)
 }
@@ -175,14 +176,15 @@ func (t *Tuner) evaluate(rate float64, first bool) {
 	}
 }
 
-// justified returns the number of connections that the rate of a failed step justifies. For
-// example, if four connections reach 80 MB/s and sixteen reach 100, five are enough.
+// justified returns how many connections to keep after an increase did not raise the rate enough. For example, if four
+// connections reach 80 MB/s and sixteen reach 100 MB/s, five are enough.
 func (t *Tuner) justified() int {
 	n := int(float64(t.from)*t.best/t.base + 0.5)
 	return min(max(n, t.from), t.target)
 }
 
-// wait delays the next step by d, and doubles the delay that follows the next failed step.
+// wait postpones the next attempt to add connections by d, and doubles the delay that applies if that attempt fails
+// too.
 func (t *Tuner) wait(d time.Duration) {
 	t.until = t.clock + d
 	t.hold = min(2*max(t.hold, d), tunerHoldMost)

@@ -18,8 +18,8 @@ type Account struct {
 	S3 S3 `record:",inline"`
 }
 
-// S3 holds object store settings that override those of the service or command. It is named after its API field; only
-// Region, Addressing and Profile are specific to S3.
+// S3 holds object store settings that override those of the service or command. Despite its name, which matches the API
+// field, it applies to all object stores; only Region, Addressing and Profile are specific to S3.
 type S3 struct {
 	// Endpoint is the URL of the server. Addressing is "path", "virtual" or "".
 	Endpoint   string `option:"endpoint"`
@@ -48,7 +48,7 @@ func (a Account) Qualify(url string) string {
 	return url
 }
 
-// SameServer reports whether a URL names the same file for two accounts.
+// SameServer reports whether a and other use the same server, so that a URL refers to the same file for both.
 func (a Account) SameServer(other Account) bool { return a.Qualify("") == other.Qualify("") }
 
 // IsZero reports whether a is the zero Account.

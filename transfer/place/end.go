@@ -36,8 +36,9 @@ func (e End) HasConnection() bool { return len(e.Headers) > 0 || e.Network != Ne
 // Qualified returns a string that uniquely identifies e's location across servers; see [Account.Qualify].
 func (e End) Qualified() string { return e.Account.Qualify(e.url) }
 
-// UserKey returns a hash of the user name, or "" if it is unknown. It is hashed because some servers take a token as the name. An
-// unknown name does not imply anonymous access, since other nodes do not send credentials.
+// UserKey returns a hash of the user name, or "" if it is unknown. The name is hashed because some servers accept a
+// token in its place. An empty result does not imply anonymous access, since credentials are omitted from an End
+// received from another node.
 func (e End) UserKey() string {
 	name, _, _ := BasicLogin(e.Headers)
 	if e.Account.Remote != "" || name == "" {

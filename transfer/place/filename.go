@@ -128,8 +128,8 @@ func shorten(name string) string {
 	return chars.Cut(name, maxName-len(tail[dot:])) + tail[dot:]
 }
 
-// programs lists the extensions of server-side programs, whose names are not those of the files
-// that they generate. generic lists names that do not identify a file.
+// programs lists the extensions of server-side scripts, whose names say nothing about the files that they serve.
+// generic lists names that are too generic to identify a file.
 var (
 	programs = []string{"php", "php3", "php5", "asp", "aspx", "ashx", "jsp", "cgi", "pl", "py", "do", "action", "dll", "cfm", "axd"}
 	generic  = []string{"download", "downloads", "get", "getfile", "get-file", "file", "files", "dl", "fetch", "export", "attachment", "content", "raw", "view", "open", "uc"}

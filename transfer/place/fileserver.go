@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// nameLetters escapes the characters in a file name that would terminate a URL's path.
+// nameLetters escapes "?" and "#" in a file name, which would otherwise end the URL's path.
 var nameLetters = strings.NewReplacer("?", "%3F", "#", "%23")
 
 // pathOnServer escapes the special characters of file names, and removes the transfer type that RFC
@@ -25,8 +25,8 @@ func pathOnServer(scheme Scheme, path string) string {
 // explicitPort matches a host with a port.
 var explicitPort = lazyregexp.New(`:\d+$`)
 
-// NormalizeRemote is [NormalizeURL] for a file on any server. The URL of a file server has no query
-// and no fragment.
+// NormalizeRemote is like [NormalizeURL], but accepts a file on any kind of server. File server URLs have no query or
+// fragment.
 func NormalizeRemote(raw, field string) (string, *errcode.Error) {
 	if !SchemeOf(raw).ServesFiles() {
 		return normalizeURL(raw, field, Scheme.HasHost)

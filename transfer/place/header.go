@@ -38,8 +38,8 @@ const (
 	maxHeaderBytes = 64 << 10
 )
 
-// NormalizeHeaders checks headers and returns them with canonical names and
-// trimmed values, in their order. Errors name the header, never its value.
+// NormalizeHeaders validates headers and returns them in the same order, with canonical names and trimmed values.
+// Errors include the header's name but never its value.
 func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 	if len(in) > maxHeaders {
 		return nil, errcode.Invalid(errcode.HeaderCount, "headers", "too many headers: maximum is %d, got %d", maxHeaders, len(in))
@@ -71,8 +71,8 @@ func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 	return out, nil
 }
 
-// CheckHeaderName returns an error unless a request may have a header of this name: a token
-// of bounded length that godwit does not set itself.
+// CheckHeaderName returns an error if name is not a valid HTTP token, is too long, or names a header that godwit sets
+// itself.
 func CheckHeaderName(name string) *errcode.Error {
 	switch {
 	case strings.EqualFold(name, "Range"):
@@ -100,8 +100,9 @@ func checkHeaderValue(name, value string) *errcode.Error {
 // ShownHeaderName returns a header name that is truncated and sanitized for use in errors.
 func ShownHeaderName(name string) string { return chars.Printable(chars.Cut(name, 63)) }
 
-// IsCredential reports whether a header's name suggests that it carries credentials. Requests that differ only in such
-// headers count as the same, so less certain heuristics belong in [Header.StaysWithServer].
+// IsCredential reports whether a header's name suggests that it carries credentials. Keep it conservative, because
+// requests that differ only in such headers are treated as identical. Looser heuristics belong in
+// [Header.StaysWithServer].
 func IsCredential(name string) bool {
 	name = strings.ToLower(name)
 	return slices.ContainsFunc([]string{"auth", "cookie", "token", "key", "secret", "credential", "passw", "session", "signature"},
@@ -136,8 +137,8 @@ func (h Header) StaysWithServer() bool {
 	return slices.ContainsFunc(strings.Fields(h.Value), func(word string) bool { return len(word) >= minKeyLength && LooksSecret(word) })
 }
 
-// reservedHeader reports whether a header frames a message or selects the returned bytes (RFC
-// 9110, sections 7, 13 and 14; RFC 9112).
+// reservedHeader reports whether a header controls message framing or makes a request conditional or partial (RFC 9110,
+// sections 7, 13 and 14; RFC 9112).
 func reservedHeader(lower string) bool {
 	switch lower {
 	case "content-length", "transfer-encoding", "connection", "keep-alive", "te", "trailer",

@@ -9,9 +9,8 @@ import (
 // Network holds the network settings for a server. All of them are treated as secret, since proxy URLs may contain
 // passwords and there may be a private key.
 type Network struct {
-	// Proxy is the URL of the proxy for every host that NoProxy does not name. If Proxy is empty,
-	// each of the other fields applies to the URLs of its scheme, and FTPProxy also applies to
-	// ftps. These per-scheme proxies are never used for the local machine.
+	// Proxy is the URL of the proxy for all hosts that are not in NoProxy. If it is empty, the per-scheme proxies below
+	// are used instead, with FTPProxy also covering ftps. The per-scheme proxies are never used for the local machine.
 	Proxy      string `option:"proxy"`
 	HTTPProxy  string `option:"http_proxy"`
 	HTTPSProxy string `option:"https_proxy"`
@@ -19,7 +18,7 @@ type Network struct {
 	SFTPProxy  string `option:"sftp_proxy"`
 	// NoProxy is a comma-separated list of hosts, domains and networks that bypass the proxy. "*" matches all.
 	NoProxy string `option:"no_proxy"`
-	// ProxyS3 is set if Proxy also applies to the transfer's other end when that end is in S3.
+	// ProxyS3 is set if Proxy also applies to requests to S3 when the transfer copies between this server and S3.
 	ProxyS3 bool `record:"proxy_s3" json:",omitempty"`
 	// Authorities are PEM CA certificates that are trusted in addition to those of the system.
 	Authorities string `api:"ca_certificates" record:"authorities"`
@@ -27,32 +26,33 @@ type Network struct {
 	// a Certificate is for SSH, and may contain several keys, public keys and SSH certificates.
 	Certificate string `api:"client_certificate" record:"certificate"`
 	Key         string `api:"client_key" record:"key"`
-	// HostKey lists SHA-256 fingerprints, separated by commas, of which an SSH server must match
-	// one. If it is empty, the node's known host keys apply.
+	// HostKey is a comma-separated list of SHA-256 fingerprints. An SSH server's key must match one of them. If HostKey
+	// is empty, the node's known host keys are used.
 	HostKey string `option:"host_key"`
 	// SSHConfig holds settings for SSH servers in ssh_config format.
 	SSHConfig string `option:"ssh_config"`
 	// SFTPMode specifies whether an SFTP server keeps a file after it is read. The omitempty tag keeps shared download
 	// keys compatible with those stored by earlier versions.
 	SFTPMode SFTPMode `option:"sftp_mode" json:",omitempty"`
-	// InsecureTLS accepts any certificate of the server, and ProxyInsecure any certificate of an
-	// https proxy.
+	// InsecureTLS disables verification of the server's certificate. ProxyInsecure does the same for an HTTPS proxy.
 	InsecureTLS   bool `option:"insecure_tls"`
 	ProxyInsecure bool `option:"proxy_insecure"`
-	// DigestOnly logs in to an HTTP server with Digest only, so that the password is never sent as Basic.
+	// DigestOnly restricts HTTP authentication to the Digest scheme, so that the password is never sent with Basic
+	// authentication.
 	DigestOnly bool `option:"digest_only"`
 	// FirstByteTimeout is how long the server may take to begin a response; 0 means the default.
 	FirstByteTimeout time.Duration `option:"first_byte_timeout"`
 }
 
-// WithoutRouting returns only the settings that do not affect how a server is reached or verified, and so cannot leak a
-// secret to a third party.
+// WithoutRouting returns a copy of n without the settings that control how a server is reached or verified, such as
+// proxies and certificates. The remaining settings cannot be used to leak a secret to a third party.
 func (n Network) WithoutRouting() Network {
 	return Network{DigestOnly: n.DigestOnly, FirstByteTimeout: n.FirstByteTimeout, SFTPMode: n.SFTPMode}
 }
 
-// TakeProxyVariables replaces the per-scheme proxies of an End on a server, unless it has a proxy for all schemes.
-// Existing NoProxy entries are kept, because the user may have specified them for this job.
+// TakeProxyVariables replaces e's per-scheme proxies with those in variables. It does nothing if e is not on a server
+// or has a proxy for all schemes. Existing NoProxy entries are kept, because the user may have specified them for this
+// job.
 func (e *End) TakeProxyVariables(variables *Network) {
 	n := &e.Network
 	if !e.Scheme().HasHost() || n.Proxy != "" {

@@ -6,8 +6,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// MayHaveOpened reports whether a content request that returned err, which may be nil, could have opened the file. A
-// server that fails without rejecting the request may still consider the file delivered.
+// MayHaveOpened reports whether the server may have opened the file for a download request that returned err, which may
+// be nil. Unless the server explicitly rejected the request, it may consider the file delivered even though the request
+// failed.
 func (s Scheme) MayHaveOpened(err *errcode.Error) bool {
 	if err == nil {
 		return true

@@ -28,7 +28,7 @@ func Parse(raw, field string) (Place, *errcode.Error) {
 	return Of(canonical), nil
 }
 
-// ParseFolder is [Parse] for a URL that names a folder whether or not it ends in a slash.
+// ParseFolder is like [Parse], but treats the URL as a folder even if it does not end in a slash.
 func ParseFolder(raw, field string) (Place, *errcode.Error) {
 	l, err := Parse(raw, field)
 	if err != nil || l.IsFolder() {
@@ -94,7 +94,7 @@ func NamesFolder(url string) bool {
 	return strings.HasSuffix(path, "/")
 }
 
-// ParseSource is [Parse] for a file that can be read, with any scheme.
+// ParseSource is like [Parse], but for the URL of a source file, which may have any scheme.
 func ParseSource(raw, field string) (Place, *errcode.Error) {
 	if SchemeOf(raw).IsStore() {
 		return ParseStored(raw, field)

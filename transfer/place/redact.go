@@ -24,8 +24,8 @@ func RedactURL(raw string) string {
 	if i := strings.LastIndexByte(authority, '@'); i >= 0 {
 		authority = authority[i+1:]
 	}
-	// A password may contain characters that end the authority of a URL, such as "/". The authority
-	// is then cut inside the password, and has no valid port.
+	// An unescaped password may contain "/" or another character that ends the authority. Part of the password is then
+	// parsed as an invalid port, so redact everything if the port is invalid.
 	host, port, ok := splitPort(authority)
 	if _, number := portNumber(port); !ok || host == "" || (port != "" && !number) {
 		return scheme + "://" + redacted

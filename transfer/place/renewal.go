@@ -8,7 +8,7 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// These patterns match query parameters. signatureTerms matches those that accompany a signature or token, such as its
+// Patterns for query parameters. signatureTerms matches parameters that accompany a signature or token, such as an
 // expiry time.
 var (
 	signatureParameter = lazyregexp.New(`(?i)^(sig|signature|hmac|x-(amz|goog)-signature)=`)
@@ -34,8 +34,8 @@ func withoutToken(url string) string {
 	return rest
 }
 
-// withoutProof removes the query parameters that match proof from a web URL, along with those that match
-// signatureTerms.
+// withoutProof removes a signature or access token from a web URL. proof matches the query parameters that hold it. If
+// there are any, accompanying parameters such as the expiry time are removed too; see signatureTerms.
 func withoutProof(url string, proof *regexp.Regexp) string {
 	path, query, _ := strings.Cut(url, "?")
 	parameters := strings.Split(query, "&")

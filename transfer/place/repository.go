@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// RepoPath is a parsed URL of a file or folder on a hub: hf://[TYPE/]ORG/NAME[@REVISION][/PATH].
+// RepoPath is the parsed URL of a file or folder in a Hugging Face repository: hf://[TYPE/]ORG/NAME[@REVISION][/PATH].
 type RepoPath struct {
 	// Type is "models", "datasets" or "spaces". ID is ORG/NAME.
 	Type, ID string
@@ -41,7 +41,7 @@ var repoTypes = []string{"models", "datasets", "spaces"}
 // it has the form refs/pr/N or refs/convert/NAME.
 var repoPattern = lazyregexp.New(`^(\w[\w.-]*/\w[\w.-]*)(?:@(refs/pr/\d+|refs/convert/[\w.-]+|[^/]+))?(?:/(.*))?$`)
 
-// ParseRepoPath parses an hf:// URL. Errors name the field and never repeat the URL.
+// ParseRepoPath parses an hf:// URL. Errors name the field and never include the URL.
 func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 	if e := checkURLBytes(raw, field); e != nil {
 		return RepoPath{}, e
@@ -78,16 +78,17 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 	return p, nil
 }
 
-// plainElements reports whether a path, which may be empty or end in a slash, stays below the
-// folder that it is relative to.
+// plainElements reports whether a relative path has no empty, "." or ".." elements. The path itself may be empty or end
+// in a slash.
 func plainElements(path string) bool {
 	return path == "" || !slices.ContainsFunc(strings.Split(strings.TrimSuffix(path, "/"), "/"), func(name string) bool {
 		return name == "" || name == "." || name == ".."
 	})
 }
 
-// WhyFolder returns a suffix for an error message that explains why a URL refers to a folder. It is empty unless the
-// URL may be missing its organization, as in hf://gpt2/config.json.
+// WhyFolder returns a hint to append to an error that says that url is a folder. The hint is for a repository file URL
+// that lacks its organization, such as hf://gpt2/config.json, and so names a whole repository. For other URLs,
+// WhyFolder returns "".
 func WhyFolder(url string) string {
 	if p, e := ParseRepoPath(url, ""); SchemeOf(url).Repositories && e == nil && p.Path == "" {
 		return " (the whole repository " + p.ID + "; file URLs must include the organization, as in hf://ORG/NAME/FILE)"

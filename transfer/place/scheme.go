@@ -170,8 +170,8 @@ type Scheme struct {
 	// Port is the default port. PlainPort is the port on which a connection starts without TLS and
 	// then switches to TLS, or 0 if there is no such port.
 	Port, PlainPort int
-	// Over is "http" or "https" if the server is reached with HTTP requests, so that headers, cookies,
-	// redirects and status codes apply.
+	// Over is the underlying protocol, "http" or "https", if the scheme uses HTTP requests. Headers, cookies, redirects
+	// and status codes then apply.
 	Over string
 	// TLS is set if the server is verified by its certificate.
 	TLS bool
@@ -187,11 +187,11 @@ type Scheme struct {
 	// Repositories is set if URLs name a repository (see [RepoPath]) instead of a host. The server and its token come
 	// from the node's or command's settings.
 	Repositories bool
-	// Proxy is the proxy setting that applies unless a proxy is set for all schemes.
+	// Proxy selects the per-scheme proxy setting to use when no proxy is set for all schemes.
 	Proxy Proxy
-	// Connections is the default limit on the connections to one file; 0 means no such limit. It is
-	// set for schemes whose connections are expensive. An SSH login is slow. FTP servers allow few
-	// connections per client, and lose the data in flight when a range ends early.
+	// Connections is the default maximum number of connections per file, or 0 for no limit. It is set for schemes whose
+	// connections are expensive: SSH logins are slow, and FTP servers allow few connections per client and waste the
+	// data in flight when a read is aborted.
 	Connections int
 
 	// Hashes is set if the server has a hash of every file, which is also the file's entity tag. The hash is checked
@@ -203,7 +203,7 @@ type Scheme struct {
 	Writes WriteMode
 	// MinPart is the minimum part size in bytes that a request may specify, or 0 if the scheme has no minimum.
 	MinPart int64
-	// SecretUploads is set if an upload's ID grants write access to it. Such IDs are encrypted in records.
+	// SecretUploads is set if knowing an upload's ID is enough to write to it. Such IDs are stored encrypted.
 	SecretUploads bool
 	// ChangesNames is set if the store alters backslashes and trailing dots in names.
 	ChangesNames bool
@@ -212,8 +212,7 @@ type Scheme struct {
 	// Lists is set if folders can be listed, and Removes if files can be removed.
 	Lists, Removes bool
 
-	// Format is the oldest record format version whose readers support the scheme, or 0 if all
-	// versions support it.
+	// Format is the first version of the record format that supports the scheme, or 0 if all versions do.
 	Format uint32
 
 	// typeCode is set if a path may end in ";type=i" (RFC 1738).
@@ -313,12 +312,12 @@ func (s Scheme) IsLocal() bool { return s.Kind == Local }
 // HasBuckets reports whether the scheme is an object store, which has headers and no real folders.
 func (s Scheme) HasBuckets() bool { return s.Kind == Bucket }
 
-// HasProvider reports whether the scheme is an object store other than S3. Its accounts consist of an endpoint, a user
-// and a secret, which only the store's backend interprets.
+// HasProvider reports whether the scheme is an object store other than S3. An account for such a store consists of an
+// endpoint, a user and a secret, whose meaning depends on the store's backend.
 func (s Scheme) HasProvider() bool { return s.HasBuckets() && !s.S3 }
 
-// IsStore reports whether the scheme's URLs name files or objects that the node accesses through
-// one of its stores. The login and the network options of a transfer do not apply to them.
+// IsStore reports whether the scheme refers to the local file system or an object store. A transfer's login and network
+// options do not apply to such schemes.
 func (s Scheme) IsStore() bool { return s.Kind == Local || s.Kind == Bucket }
 
 // HasHost reports whether URLs name a server, to which a login, network options and the egress rules
@@ -328,13 +327,12 @@ func (s Scheme) HasHost() bool { return s.Kind == Web || s.Kind == FileServer }
 // OverNetwork reports whether the scheme's files are remote, on a server or in an object store.
 func (s Scheme) OverNetwork() bool { return s.Known() && !s.IsLocal() }
 
-// TakesHTTPOptions reports whether the user can customize requests with a query, a method, a body,
-// a form or an upload protocol. The server decides what these mean, and may respond with a web
-// page.
+// TakesHTTPOptions reports whether the scheme refers to a general web server, for which the user can specify a query,
+// method, body, form or upload protocol. Such a server may respond with a web page instead of a file.
 func (s Scheme) TakesHTTPOptions() bool { return s.Kind == Web }
 
-// ServesFiles reports whether the scheme's URLs name files on a file server. Such a URL is only a
-// file name, and godwit, not the server, decides whether an existing file is replaced.
+// ServesFiles reports whether the scheme refers to a file server, such as SFTP or FTP. Its URLs are plain file paths,
+// and godwit, not the server, decides whether an existing file is replaced.
 func (s Scheme) ServesFiles() bool { return s.Kind == FileServer }
 
 // UsuallyLacksTimes reports whether the protocol has no standard way to set a modification time, as with WebDAV.
@@ -343,8 +341,8 @@ func (s Scheme) UsuallyLacksTimes() bool { return s.ServesFiles() && s.OverHTTP(
 // OverHTTP reports whether servers are reached with HTTP requests.
 func (s Scheme) OverHTTP() bool { return s.Over != "" }
 
-// ReadsUnchecked reports whether a server sends content without identifying its version, so that
-// size and time must be compared before and after reading.
+// ReadsUnchecked reports whether the scheme's servers send content without a validator such as an ETag. To detect
+// changes, the file's size and modification time must be compared before and after reading.
 func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
 
 // IsRedirectTarget reports whether a web server may redirect a download to this scheme. Web and FTP

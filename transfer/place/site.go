@@ -2,14 +2,15 @@ package place
 
 import "strings"
 
-// An object's URL does not identify its server, so each record stores a site: the servers that were configured for the
-// command or service when the job was created. The first line is for S3, in that backend's format. Each further line
-// holds the scheme and endpoint of another store.
+// An object's URL does not identify its server, so each job stores a "site": a string that lists the object store
+// endpoints that were configured when the job was created. The first line describes S3, in that backend's format. Each
+// further line holds the scheme and endpoint of another store.
 
-// SiteLine returns the site line for the endpoint of an object store other than S3.
+// SiteLine formats the endpoint of a non-S3 object store as a line of a site, which is the list of endpoints stored
+// with a job.
 func SiteLine(scheme, endpoint string) string { return "\n" + scheme + " " + endpoint }
 
-// CompleteSite returns site with any missing servers filled in from other.
+// CompleteSite returns the endpoint list site with any missing endpoints filled in from other.
 func CompleteSite(site, other string) string {
 	for _, s := range schemes {
 		switch server := s.SiteIn(other); {
@@ -23,7 +24,7 @@ func CompleteSite(site, other string) string {
 	return site
 }
 
-// SiteIn returns the part of a site that applies to the scheme, or "".
+// SiteIn returns the scheme's entry in the endpoint list site, or "" if there is none.
 func (s Scheme) SiteIn(site string) string {
 	if s.HasProvider() {
 		_, site, _ = strings.Cut(site, SiteLine(s.Name, ""))
@@ -32,14 +33,14 @@ func (s Scheme) SiteIn(site string) string {
 	return part
 }
 
-// ServerIn returns the site's endpoint for the scheme, or "" for AWS.
+// ServerIn returns the scheme's endpoint URL from the endpoint list site, or "" for AWS.
 func (s Scheme) ServerIn(site string) string {
 	server, _, _ := strings.Cut(s.SiteIn(site), "?")
 	return strings.TrimRight(server, "/")
 }
 
-// IsOtherSite reports whether the site wanted has a different server than begun, the site where the job started. Stores
-// that are missing from either site are ignored.
+// IsOtherSite reports whether two endpoint lists name different servers for the same object store. begun is the list
+// that the job started with, and wanted is the requested one. Stores that are missing from either list are ignored.
 func IsOtherSite(begun, wanted string) bool {
 	for _, s := range schemes {
 		if !s.HasBuckets() || s.SiteIn(begun) == "" {
@@ -52,8 +53,8 @@ func IsOtherSite(begun, wanted string) bool {
 	return false
 }
 
-// AtSite returns e with its endpoint filled in from site, so that it can be compared with other Ends. An End in S3 is
-// returned unchanged, because stored sync names are derived from it.
+// AtSite returns e with its endpoint filled in from the endpoint list site, so that it can be compared with other Ends.
+// S3 locations are returned unchanged, because existing sync names are derived from them.
 func (e End) AtSite(site string) End {
 	if e.Scheme().HasProvider() && !e.Account.HasOwnServer() {
 		e.Account.S3.Endpoint = e.Scheme().SiteIn(site)
@@ -61,8 +62,8 @@ func (e End) AtSite(site string) End {
 	return e
 }
 
-// MovesBetween reports whether e resolves to different servers in the sites a and b. It returns false if either site
-// has no entry for e's scheme.
+// MovesBetween reports whether e would refer to a different server if the configured object store endpoints changed
+// from the list a to the list b. It returns false if either list has no entry for e's scheme.
 func (e End) MovesBetween(a, b string) bool {
 	s := e.Scheme()
 	if !s.HasBuckets() || e.Account.HasOwnServer() || s.SiteIn(a) == "" || s.SiteIn(b) == "" {

@@ -18,7 +18,7 @@ const fileScheme = "file://"
 // MaxKey is the maximum length of an object key in bytes.
 const MaxKey = 1024
 
-// ReservedPrefix is the default prefix of the records in a bucket.
+// ReservedPrefix is the default key prefix under which godwit stores its own records in a bucket.
 const ReservedPrefix = "_godwit/"
 
 // FileURL returns the URL of an absolute path.
@@ -88,9 +88,8 @@ func S3Name(url string) (string, bool) {
 	return "", false
 }
 
-// ParseStored is [Parse] for one local file or one object: file:///absolute/path or
-// s3://bucket/key. Errors carry dest.invalid or one of path.escape, path.invalid, bucket.invalid,
-// key.invalid and key.reserved.
+// ParseStored is like [Parse], but accepts only a local file or an object, such as file:///absolute/path or
+// s3://bucket/key. It fails with dest.invalid, path.escape, path.invalid, bucket.invalid, key.invalid or key.reserved.
 func ParseStored(raw, field string) (Place, *errcode.Error) {
 	if !SchemeOf(raw).IsStore() {
 		return Place{}, errcode.Invalid(errcode.DestInvalid, field, "location must be file:///absolute/path or an object URL such as s3://bucket/key")
@@ -111,8 +110,8 @@ func keyLength(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Key, field, "object key must be 1 to %d bytes long", MaxKey)
 }
 
-// lowerEscape matches the escape of a non-ASCII byte that uses a lowercase hex digit. If the result is not valid UTF-8,
-// the percent sign is more likely part of a name such as "100%effort".
+// lowerEscape matches a percent-encoded non-ASCII byte that has a lowercase hex digit. If decoding it yields invalid
+// UTF-8, the percent sign is probably literal, as in "100%effort".
 var lowerEscape = lazyregexp.New(`%([a-f][[:xdigit:]]|[89A-F][a-f])`)
 
 // normalizeLocal returns the canonical URL of a local file or folder. The path is percent-decoded. A
@@ -165,8 +164,8 @@ func normalizeObject(raw, field string) (string, *errcode.Error) {
 	return p.scheme.Prefix() + bucket + "/" + key, nil
 }
 
-// validBucket follows the naming rules of Amazon S3, but allows the capitals and underscores of old
-// buckets and of other servers.
+// validBucket reports whether b is a valid bucket name. It follows the Amazon S3 rules, but allows uppercase letters
+// and underscores, which occur in legacy buckets and on other servers.
 func validBucket(b string) bool {
 	if len(b) < 3 || len(b) > 63 || !chars.Only(b, "._-") {
 		return false

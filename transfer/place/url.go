@@ -110,14 +110,15 @@ func isHex(c byte) bool {
 	return ('0' <= c && c <= '9') || ('a' <= c && c <= 'f') || ('A' <= c && c <= 'F')
 }
 
-// OriginOf returns scheme, host and port of a canonical URL.
+// OriginOf returns the scheme, host and port of a canonical URL.
 func OriginOf(url string) string {
 	scheme, rest, _ := strings.Cut(url, "://")
 	authority, _ := cutAuthority(rest)
 	return scheme + "://" + authority
 }
 
-// concat concatenates parts. It does not allocate if original starts with the result, as a canonical URL does.
+// concat concatenates parts. To avoid allocating, it returns a prefix of original if that equals the result, which is
+// the case when original is already a canonical URL.
 func concat(original string, parts ...string) string {
 	length := 0
 	for _, part := range parts {

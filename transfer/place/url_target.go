@@ -33,7 +33,7 @@ func NormalizeWebTarget(raw, field string) (string, *errcode.Error) {
 	return canonical, nil
 }
 
-// restOfName matches an apparent query that is really the end of a file name.
+// restOfName matches a URL query that is probably the rest of a file name containing "?".
 var restOfName = lazyregexp.New(`^[^=&/:]*\.[A-Za-z][A-Za-z0-9]{0,4}$`)
 
 // CheckTarget rejects a destination URL in which part of the file name would be parsed as a query or fragment.

@@ -26,7 +26,7 @@ func RedactWebhook(raw string) string {
 	return origin + strings.Join(segments, "/")
 }
 
-// Length limits in bytes for path segments and words that are not treated as secrets.
+// Maximum lengths, in bytes, of path segments and words that can be considered harmless rather than secret.
 const (
 	maxShortSegment    = 4
 	maxReadableSegment = 40

@@ -72,7 +72,8 @@ const (
 	KindCredentials = "credentials"
 )
 
-// Kind returns the kind of the secret, "" if it is empty. Several kinds are separated by commas.
+// Kind returns the kind of credentials that s holds, or "" if it is empty. If s holds several kinds, they are separated
+// by commas.
 func (s Secret) Kind() string {
 	var kinds []string
 	for _, kind := range [][2]string{
@@ -108,7 +109,7 @@ func NotFound(name string) *errcode.Error {
 	}
 }
 
-// Normalize checks a remote and returns its canonical form. Errors never repeat a secret.
+// Normalize validates a remote and returns its canonical form. Errors never include secrets.
 func (r Remote) Normalize() (Remote, *errcode.Error) {
 	e := place.CheckRemoteName(r.Name)
 	if e == nil {
@@ -208,7 +209,8 @@ func (r *Remote) checkLogin() *errcode.Error {
 	return errcode.Invalid(errcode.RemoteInvalid, field, "%s", problem)
 }
 
-// Account returns the account of a new transfer that uses the remote.
+// Account returns the account to store with a new transfer that uses the remote. It holds the remote's name and object
+// store settings, but no secrets.
 func (r *Remote) Account() place.Account { return place.Account{Remote: r.Name, S3: r.S3} }
 
 // Recipient returns a string that identifies the server that receives the secret and how that server is verified.
@@ -225,7 +227,8 @@ func (r *Remote) Recipient() string {
 // Join returns the URL of a path below a root. The path is literal, not percent-encoded.
 func Join(root, path string) (string, *errcode.Error) {
 	if strings.HasPrefix(path, "/") && IsHome(root) {
-		// scp and rclone would treat this as an absolute path.
+		// Reject the path instead of resolving it against the home folder, because scp and rclone would treat it as
+		// absolute.
 		return "", errcode.Invalid(errcode.RemoteOutside, "", "path must not start with a slash: the remote's root is the home folder")
 	}
 	if path = strings.TrimLeft(path, "/"); place.HasDotSegment(path) {
@@ -297,7 +300,8 @@ func (r *Remote) Apply(headers []place.Header, n place.Network) ([]place.Header,
 	default:
 		return headers, n
 	}
-	// A Host header could direct the login to a different site at the same address.
+	// Drop any user-supplied Host header as well, since it could send the remote's credentials to a different site at
+	// the same address.
 	others := slices.DeleteFunc(slices.Clone(headers), func(h place.Header) bool {
 		return strings.EqualFold(h.Name, login.Name) || strings.EqualFold(h.Name, "Host")
 	})

@@ -13,8 +13,8 @@ func DirectionTo(destination place.Place) Direction {
 	return Download
 }
 
-// SetDirection changes the direction. Headers and network settings that were given for the transfer as a whole move to
-// the new [Spec.Server], unless they already belong to a server.
+// SetDirection changes the transfer's direction. Headers and network settings move to the side that becomes
+// [Spec.Server], unless they already belong to a side that is on a server.
 func (s *Spec) SetDirection(d Direction) {
 	before := s.Server()
 	s.Direction = d
@@ -34,8 +34,9 @@ func (s *Spec) BetweenServers() bool {
 	return s.Direction == Upload && s.Source.Scheme().HasHost()
 }
 
-// TwoUsersNote returns a hint to append to the error for an identical source and destination. It returns "" unless they
-// use different logins on the same server.
+// TwoUsersNote returns a hint to append to the error that reports that the source and destination are the same file. If
+// they use different logins on one server, the files may in fact differ, so the hint suggests a workaround. Otherwise
+// it returns "".
 func TwoUsersNote(s *Spec) string {
 	from := s.Source
 	to := s.Destination

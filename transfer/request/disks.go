@@ -5,7 +5,8 @@ import "cmp"
 const (
 	// ReasonOtherDisk is the cancel reason for a job whose disk was replaced.
 	ReasonOtherDisk = "a later command has found another disk at the mount point"
-	// OtherDiskField is the error field for a conflict between a request and a transfer whose disk was replaced.
+	// OtherDiskField is the field name in the error returned when a request conflicts with an existing transfer whose
+	// disk was replaced.
 	OtherDiskField = "disk"
 )
 

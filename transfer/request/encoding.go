@@ -36,8 +36,8 @@ func (s *Spec) KeptEncoding() string {
 	return ""
 }
 
-// KnownSize returns the size in bytes that the user declared or a sync listed, or 0. A compressed response of that size
-// is the file itself.
+// KnownSize returns the size in bytes that the user declared or a sync listed, or 0 if it is unknown. If a compressed
+// response has this size, the file itself is compressed.
 func (s *Spec) KnownSize() int64 { return max(s.Size, s.ListedSize, 0) }
 
 // headerValue returns the value of the first header with a name, converted to lower case, or "".

@@ -9,7 +9,8 @@ import (
 // local folders.
 func (s *Spec) HostKey() hostlimit.Key { return hostlimit.KeyOf(s.limitedEnd().Place) }
 
-// limitedEnd returns [Spec.Server], or the destination of a copy from a local disk.
+// limitedEnd returns the side whose host limits apply to the transfer: [Spec.Server] if it is remote, and the
+// destination otherwise.
 func (s *Spec) limitedEnd() *place.End {
 	if server := s.Server(); server.Scheme().OverNetwork() {
 		return server

@@ -35,8 +35,8 @@ func (s *Spec) Kind() Kind {
 	return KindOf(s.Source.Scheme(), s.Destination.Scheme())
 }
 
-// KindMove is the kind shown for a move in lists. Rate statistics classify a move by its source and destination, so it
-// is not in [Kinds].
+// KindMove is the kind shown for a move in transfer lists. It is not in [Kinds], because rate statistics classify a
+// move by its source and destination.
 const KindMove Kind = "move"
 
 // ListedKind returns the kind used for display and filtering in lists.

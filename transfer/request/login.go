@@ -15,8 +15,8 @@ import (
 // weak password could be brute-forced from a Login, so it must not leave the process.
 type Login [16]byte
 
-// Login returns the credentials for [Spec.HostKey]. Servers count requests by credentials, so
-// transfers with the same Login share a rate limit.
+// Login identifies the credentials that the transfer uses for the host given by [Spec.HostKey]. Servers count requests
+// per set of credentials, so transfers with the same Login share a rate limit.
 func (s *Spec) Login() Login {
 	end := s.limitedEnd()
 	ns := namespace.Of(s.ID)

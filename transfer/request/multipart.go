@@ -10,8 +10,8 @@ import (
 // Segment is a piece of an upload's content: either literal text or a stored source.
 type Segment struct {
 	Text []byte
-	// Source is a file:// or s3:// URL, or "" for Text. Pin is the version that the source must
-	// have.
+	// Source is the file:// or s3:// URL to read the segment from, or zero if the segment is literal text. Pin is the
+	// version that the source must have.
 	Source place.Place
 	Pin    Pin
 }
@@ -24,7 +24,7 @@ func (s Segment) Size() int64 {
 	return s.Pin.Size
 }
 
-// Content returns the content of an upload, in order. It is the same each time.
+// Content returns the segments that make up an upload's content, in order. The result is deterministic.
 func (s *Spec) Content() []Segment {
 	if len(s.Outgoing.Form.Parts) > 0 {
 		return s.Outgoing.Form.segments()
@@ -52,8 +52,8 @@ func (s *Spec) ContentType() string {
 // BinaryType is the default media type for files.
 const BinaryType = "application/octet-stream"
 
-// TypedParts returns a copy of the parts in which each file has a media type. Without one, a part is text (RFC 7578,
-// section 4.4), and some servers store no file.
+// TypedParts returns a copy of the form's parts with a default Content-Type added to each file that lacks one. A part
+// without a type is treated as text (RFC 7578, section 4.4), and some servers then do not store the file.
 func (f *Form) TypedParts() []FormPart {
 	isType := func(h place.Header) bool { return strings.EqualFold(h.Name, "Content-Type") }
 	typed := slices.Clone(f.Parts)

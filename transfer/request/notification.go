@@ -14,7 +14,7 @@ import (
 // ChannelLog is the built-in channel that writes to the node's log.
 const ChannelLog = "log"
 
-// maxNotifications is the maximum number of notifications of a transfer or a set.
+// maxNotifications is the maximum number of notifications per transfer or set of transfers.
 const maxNotifications = 8
 
 // Notification limits: the text size in bytes before and after expansion, the tag size in bytes, and the TTL.
@@ -33,8 +33,7 @@ type Notice struct {
 	// Warning explains why a successful transfer needs attention, in the same format as Error. It is appended to every
 	// message.
 	Warning string
-	// Total is the number of members, or 1 for a single transfer. The other fields count the
-	// members by outcome.
+	// Total is the number of transfers that the notice covers. Completed, Failed and Canceled count them by outcome.
 	Total, Completed, Failed, Canceled int
 }
 
@@ -55,9 +54,8 @@ func NormalizeNotifications(list []Notification) ([]Notification, *errcode.Error
 	return out, nil
 }
 
-// normalizeNotification checks a notification. Whether a node knows its channel
-// is not checked here. It fails with channel.unknown, template.invalid or
-// duration.invalid.
+// normalizeNotification validates a notification, but does not check that its channel is configured on the node. It
+// fails with channel.unknown, template.invalid or duration.invalid.
 func normalizeNotification(n Notification) (Notification, *errcode.Error) {
 	if err := CheckID(n.Channel); err != nil {
 		return Notification{}, errcode.Invalid(errcode.Channel, "notifications.channel", "channel must be \"log\" or a channel name from the node configuration")
@@ -89,8 +87,8 @@ func checkText(text, field string) *errcode.Error {
 	return err
 }
 
-// Render expands the variables in a notification's text. It fails with template.invalid for an
-// invalid text, which is possible only if the text was never checked.
+// Render expands the variables in a notification template. It fails with template.invalid if the template is malformed,
+// which can happen only if it was never validated.
 func (n Notice) Render(text string) (string, *errcode.Error) {
 	out, err := ExpandTemplate(text, "text", n.values())
 	return WithWarning(out, n.Warning), err

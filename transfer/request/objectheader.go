@@ -14,10 +14,9 @@ const (
 	UserMetadataPrefix = "x-amz-meta-"
 )
 
-// objectHeaders are the headers that an S3 object may be stored with ("PutObject", S3 API
-// reference). objectPrefixes are the name prefixes of further such headers. The headers for
-// customer-provided encryption keys are omitted, because every request for the object would need
-// them.
+// objectHeaders lists the headers that can be stored with an S3 object ("PutObject", S3 API reference), and
+// objectPrefixes lists the allowed header name prefixes. The headers for customer-provided encryption keys are omitted,
+// because every request for the object would need them.
 var objectPrefixes, objectHeaders = []string{"x-amz-grant-", UserMetadataPrefix}, []string{
 	"cache-control", "content-disposition", "content-encoding", "content-language", "content-type", "expires",
 	"x-amz-acl", StorageClassHeader, "x-amz-tagging", "x-amz-website-redirect-location",

@@ -11,15 +11,16 @@ import (
 // Outgoing holds the upload options.
 type Outgoing struct {
 	Protocol outgoing.Protocol `option:"protocol"`
-	// SourcePin is a stored source's version when the transfer was created, or after its ctime changed. For a source on
-	// a server, it holds the size and time of the version being sent.
+	// SourcePin is the version of the source file or object to upload. It is recorded when the transfer is created and
+	// updated if only the ctime changes. For a source on a server, it holds the size and modification time of the
+	// version being sent.
 	SourcePin Pin `record:"source_pin,omitempty"`
 	// Spooled is set if the source was written only for this transfer and is removed with it.
 	Spooled bool `option:"spooled"`
 	// Name is the file name to upload under if the destination ends in a slash. It is "" if the
 	// destination already includes the name.
 	Name string `api:"name" record:"name,name"`
-	// Form is a body that is sent instead of the source. A Form without parts means no form.
+	// Form is a multipart form to send instead of the source. It is ignored if it has no parts.
 	Form Form `record:",inline"`
 	// IdempotencyKey is sent as Idempotency-Key with every attempt, so that the server recognizes
 	// a repeated request.
@@ -63,7 +64,7 @@ type Form struct {
 	Parts    []FormPart `record:"form_parts"`
 }
 
-// FormPart is one part of a form: either a text or the content of a source.
+// FormPart is one part of a multipart form. It holds either literal text or the content of a file or object.
 type FormPart struct {
 	// Name and FileName go into the Content-Disposition header. Name is required for form-data.
 	Name     string `record:"name"`
@@ -76,11 +77,11 @@ type FormPart struct {
 	Pin    Pin         `record:"pin,omitempty"`
 }
 
-// leastPresigned is the part size in bytes for signed URLs, unless larger parts are needed.
+// leastPresigned is the minimum default part size in bytes for a presigned upload that uses a URL template.
 const leastPresigned = 16 << 20
 
-// PresignedPartSize returns the size of all parts but the last. The content must fit in as many
-// parts as there are URLs.
+// PresignedPartSize returns the part size for a presigned upload; the last part may be smaller. Unless s.PartSize is
+// set, the size is chosen so that there are no more parts than URLs.
 func (s *Spec) PresignedPartSize() int64 {
 	if s.PartSize > 0 {
 		return s.PartSize

@@ -33,7 +33,7 @@ type Hook struct {
 	Format  EventFormat    `record:"format"`
 	// Summary omits the members from the event.
 	Summary bool `record:"summary"`
-	// Timeout is the limit for one delivery, 0 for the default.
+	// Timeout is the timeout for a single delivery attempt. Zero means the default.
 	Timeout time.Duration `record:"timeout"`
 }
 

@@ -13,8 +13,9 @@ func (s *Spec) MayRename() bool {
 	return !needsCopy && inOnePlace(s.Source, s.Destination)
 }
 
-// inOnePlace reports whether a and b are both local, or are on the same file server with the same route and login. For
-// another user or through another proxy, the same URL may name a different file.
+// inOnePlace reports whether a and b are both local, or are on the same file server with the same proxy settings and
+// credentials. These must match because the same URL may refer to a different file for another user or through another
+// proxy.
 func inOnePlace(a, b place.End) bool {
 	if a.Scheme().IsLocal() {
 		return b.Scheme().IsLocal()
@@ -23,7 +24,8 @@ func inOnePlace(a, b place.End) bool {
 	return sameLogin && a.Scheme().ServesFiles() && place.OriginOf(a.URL()) == place.OriginOf(b.URL())
 }
 
-// routeAndKeys returns n without the settings that only affect server verification, read mode or timeouts.
+// routeAndKeys returns n with only the settings that can affect which files a URL refers to, such as proxies and client
+// keys. It clears the server verification, SFTP mode and timeout settings.
 func routeAndKeys(n place.Network) place.Network {
 	n.HostKey = ""
 	n.Authorities = ""

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// RenewedBy returns a copy of s with the tokens, passwords and signatures from the repeated request o. It ignores any
-// that belong to another user or would select a different file.
+// RenewedBy returns a copy of s with its tokens, passwords and URL signatures updated from o, a repeat of the same
+// request. Credentials that belong to another user or would select a different file are ignored.
 func (s *Spec) RenewedBy(o *Spec) Spec {
 	out := *s
 	if s.CreatedBy == o.CreatedBy {

@@ -7,9 +7,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// WithOptionsOf returns a copy of the upload spec s, with the options that may change during a
-// session taken from o. An option may change if it affects neither the protocol nor the content
-// that the server receives.
+// WithOptionsOf returns a copy of the upload spec s that uses o's values for the options that can be changed
+// mid-upload. These are the options that affect neither the protocol nor the content that the server receives.
 func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	out := *s
 	out.RateLimit = o.RateLimit
@@ -48,7 +47,8 @@ func differInCredentialsOnly(a, b []place.Header) bool {
 	return slices.Equal(slices.DeleteFunc(slices.Clone(a), isCredential), slices.DeleteFunc(slices.Clone(b), isCredential))
 }
 
-// isCredential is stricter than [place.IsCredential], which also matches metadata and encryption keys.
+// isCredential reports whether h carries credentials. It is stricter than [place.IsCredential], which also matches
+// metadata and encryption key headers.
 func isCredential(h place.Header) bool {
 	return slices.ContainsFunc([]string{"Authorization", "Cookie", "Token", "Api-Key"}, func(end string) bool { return strings.HasSuffix(h.Name, end) })
 }

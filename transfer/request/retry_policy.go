@@ -26,8 +26,8 @@ func (s *Spec) RetryPolicy() errcode.RetryPolicy {
 // interceptable reports whether a captive portal could respond instead of e's server.
 func (s *Spec) interceptable(e, other *place.End) bool {
 	scheme := e.Scheme()
-	// Ignore the bucket's endpoint if the other side is a web server. Otherwise a login page served over HTTPS would be
-	// mistaken for a captive portal.
+	// For a bucket, check the URL of its endpoint. Skip this if the other side is a web server, or a login page that it
+	// serves over HTTPS would be mistaken for a captive portal in front of the bucket.
 	if scheme.HasBuckets() && !other.Scheme().OverHTTP() {
 		scheme = place.SchemeOf(cmp.Or(e.Account.S3.Endpoint, scheme.ServerIn(s.Site)))
 	}

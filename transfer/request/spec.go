@@ -66,7 +66,8 @@ type Spec struct {
 	Destination place.End
 	// NameLater indicates that the destination file name is a placeholder until the server provides the real name.
 	NameLater bool `record:"name_later"`
-	// KeepOtherURL makes a download with NameLater fail rather than overwrite the file of a different URL.
+	// KeepOtherURL makes a download with NameLater fail rather than overwrite a file that was downloaded from a
+	// different URL.
 	KeepOtherURL bool `record:"keep_other_url"`
 	// ReplaceOtherURL allows overwriting a file that was downloaded from a different URL when the server chooses the file name. A
 	// warning is reported in that case.
@@ -100,10 +101,10 @@ type Spec struct {
 	WantSHA256 bool `record:"want_sha256"`
 	// RemoteTime preserves the source's modification time.
 	RemoteTime bool `option:"remote_time"`
-	// RandomAccess downloads byte ranges first if a client is waiting to read them.
+	// RandomAccess prioritizes the byte ranges that a client is waiting to read.
 	RandomAccess bool `option:"random_access"`
-	// WindowSize is the disk space in bytes for a download that is read only once, or 0 to keep the whole file. See
-	// transfer.State.Window.
+	// WindowSize limits the disk space, in bytes, used by a download whose data is discarded once it has been read.
+	// Zero keeps the whole file. See transfer.State.Window.
 	WindowSize int64 `option:"window_size"`
 	// NoShare disables reusing data from other transfers of the same URL.
 	NoShare bool `option:"no_share"`
@@ -211,7 +212,8 @@ func (s *Spec) OnOneServer() bool {
 	return s.LocatedSource().Account.SameServer(s.LocatedDestination().Account)
 }
 
-// DefaultPlaces returns the locations that do not use a custom endpoint. Keep it inlinable, so that the slice is not allocated.
+// DefaultPlaces returns the transfer's locations that do not use a custom endpoint. It must remain inlinable so that
+// the slice does not escape to the heap.
 func (s *Spec) DefaultPlaces() []place.Place { return s.appendDefaultPlaces(make([]place.Place, 0, 4)) }
 
 func (s *Spec) appendDefaultPlaces(places []place.Place) []place.Place {
@@ -298,7 +300,8 @@ func (s *Spec) ContinuesDestination() bool {
 // ComparesExisting reports whether an existing destination is compared with the source instead of failing the transfer
 // immediately.
 func (s *Spec) ComparesExisting() bool {
-	// Such a request may have side effects, or its link may work only once.
+	// A request with a body, a query or a method other than GET may have side effects or work only once, so do not
+	// spend it on a comparison.
 	singleUse := s.Source.Scheme().TakesHTTPOptions() &&
 		(s.Method != "GET" || len(s.Body) > 0 || !s.BodySource.IsZero() || strings.Contains(s.Source.URL(), "?"))
 	readable := s.Direction == Download || s.Destination.Scheme().ServesFiles()
@@ -308,11 +311,12 @@ func (s *Spec) ComparesExisting() bool {
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
 
-// PipeSuffix is appended to the URL of spooled content to denote a source that continues with the rest of a command's
-// input.
+// PipeSuffix is appended to the URL of a spool file that holds only the beginning of a command's input. It indicates
+// that the rest must be read from the command.
 const PipeSuffix = "-rest"
 
-// Piped reports whether the source is an input that did not fit on the disk, and can therefore be read only once.
+// Piped reports whether the source is piped input that was too large to spool to disk, and can therefore be read only
+// once.
 func (s *Spec) Piped() bool {
 	return s.Outgoing.Spooled && strings.HasSuffix(s.Source.URL(), PipeSuffix)
 }

@@ -6,8 +6,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// fetchIntoStore turns an upload into a download if its source is in a store and its destination is
-// an object, or for a stream also a file. The node then fetches the source as it would from a server.
+// fetchIntoStore turns an upload into a download if it only copies between stores: from a local file or an object to a
+// bucket or, for a stream, to a local file. The node then fetches the source as it would from a server.
 func fetchIntoStore(s *Spec) *errcode.Error {
 	to := s.Destination.Scheme()
 	writesParts := to.HasBuckets() || (s.Stream && to.IsLocal())

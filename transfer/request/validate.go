@@ -16,17 +16,17 @@ import (
 	"godwit/transfer/place"
 )
 
-// LeastRate is the lowest rate limit in bytes per second.
+// LeastRate is the lowest allowed rate limit, in bytes per second.
 const LeastRate = 1 << 10
 
 // MaxMirrors is the maximum number of mirrors for a download.
 const MaxMirrors = 255
 
-// maxMirrorBytes limits the total size of the mirror URLs, which are part of every write of a
-// record.
+// maxMirrorBytes limits the total size of the mirror URLs, because they are written every time the transfer's state is
+// saved.
 const maxMirrorBytes = 128 << 10
 
-// Limits of a Spec, in bytes unless noted otherwise.
+// Limits on the fields of a Spec, in bytes unless noted otherwise.
 const (
 	maxMethod      = 32
 	maxBody        = 1 << 20
@@ -40,9 +40,8 @@ const (
 	maxLabelValue  = 256
 )
 
-// Normalize checks a Spec and returns it in its canonical form, with defaults filled in. Two
-// requests are equivalent if their canonical forms are equal. Normalize does not change its
-// argument. The error names the field, never a secret value.
+// Normalize validates s and returns its canonical form, with defaults filled in. It does not modify its argument. Two
+// requests are equivalent if their canonical forms are equal. Errors name the invalid field and never include secrets.
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	if err := NormalizeInPlace(&s); err != nil {
 		return Spec{}, err

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Limits of a form, in bytes unless noted otherwise.
+// Limits on multipart forms, in bytes unless noted otherwise.
 const (
 	// maxFormParts and maxPartHeaders are counts.
 	maxFormParts   = 1000
@@ -58,7 +58,8 @@ func normalizeForm(s *Spec) *errcode.Error {
 	return nil
 }
 
-// validBoundary follows RFC 2046, section 5.1.1. An empty boundary is generated later.
+// validBoundary reports whether b is a valid multipart boundary (RFC 2046, section 5.1.1). An empty boundary is
+// allowed, because one is generated later.
 func validBoundary(b string) bool {
 	return len(b) <= maxBoundary && chars.Only(b, "'()+_,-./:=? ") && !strings.HasSuffix(b, " ")
 }

@@ -17,8 +17,8 @@ const (
 	mostAttention  = 90 * 24 * time.Hour
 )
 
-// DefaultAttentionTTL is how long a transfer that is paused by a recoverable status waits for
-// attention, unless its Spec sets a different time.
+// DefaultAttentionTTL is the default for how long a transfer that was paused by a recoverable HTTP error waits for user
+// action before it fails.
 const DefaultAttentionTTL = 7 * 24 * time.Hour
 
 // CheckGroupName validates a transfer group name by the rules of [CheckID]. field is used in the error.

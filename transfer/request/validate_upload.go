@@ -13,15 +13,14 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// Limits of an upload's Spec, in bytes unless noted otherwise.
+// Limits on upload options, in bytes unless noted otherwise.
 const (
 	maxIdempotencyKey = 255
 	// maxAllowedHosts is the maximum number of other servers that may receive content.
 	maxAllowedHosts = 16
 	// maxPartURLs is the maximum number of signed URLs in a request.
 	maxPartURLs = 1000
-	// partStepGCS is the granularity of request sizes at Google Cloud Storage: each size must be a
-	// multiple of it.
+	// partStepGCS is the chunk granularity for Google Cloud Storage uploads. Part sizes must be a multiple of it.
 	partStepGCS = 256 << 10
 )
 
@@ -93,8 +92,8 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 	return nil
 }
 
-// normalizeProtocol makes the protocol and the method consistent. The protocol stays automatic only
-// for a PUT of a single source.
+// normalizeProtocol reconciles the upload protocol with the HTTP method. The protocol is auto-detected only for a PUT
+// that is not a form upload.
 func normalizeProtocol(s *Spec) *errcode.Error {
 	o := &s.Outgoing
 	if !oneOf(&o.Protocol, outgoing.Protocols...) {
@@ -132,7 +131,7 @@ func checkInPlace(s *Spec) *errcode.Error {
 	return nil
 }
 
-// checkUploadPartSize checks the part size against the protocol's requirements, in addition to
+// checkUploadPartSize checks the protocol-specific requirements on the part size. The general limits are checked by
 // checkNumbers.
 func checkUploadPartSize(s *Spec) *errcode.Error {
 	switch p := s.Outgoing.Protocol; {
@@ -231,8 +230,8 @@ func (s *Spec) TargetURL(url string) string {
 	return strings.NewReplacer(partTokenEscaped, partToken, strings.ToLower(partTokenEscaped), partToken).Replace(url)
 }
 
-// CheckPresigned returns an error unless the signed URLs suffice for the content, whose length must
-// already be pinned. It fails with presigned.invalid.
+// CheckPresigned returns a presigned.invalid error if the content does not fit in the available presigned part URLs.
+// The content's size must already be known.
 func CheckPresigned(s *Spec) *errcode.Error {
 	if s.Outgoing.Protocol != outgoing.ProtocolS3 {
 		return nil

@@ -11,8 +11,8 @@ import (
 // SecretPrefix is the prefix of a webhook secret, as defined by Standard Webhooks.
 const SecretPrefix = "whsec_"
 
-// Limits of a webhook's key in bytes. A shorter key can be guessed, and a longer key adds nothing
-// to HMAC-SHA256.
+// Minimum and maximum length of a webhook signing key, in bytes. A shorter key could be guessed, and a longer key adds
+// no security to HMAC-SHA256.
 const (
 	leastSecret = 24
 	mostSecret  = 64

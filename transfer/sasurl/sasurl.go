@@ -59,8 +59,9 @@ func Split(u *url.URL) URL {
 	return parts
 }
 
-// ContainerAsFolder adds a trailing slash, which the Azure portal omits, to the path of a container's SAS URL. Any
-// other text is returned unchanged, including a URL on a custom domain, whose path may start inside the container.
+// ContainerAsFolder adds a trailing slash to the path of a container's SAS URL, since the Azure portal omits it. Any
+// other text is returned unchanged. That includes URLs on custom domains, whose paths may not start with the container
+// name.
 func ContainerAsFolder(text string) string {
 	u, ok := Parse(text)
 	if !ok || u.OneBlob || u.Path != "" || u.Container == "" || strings.Contains(u.Container, ".") {

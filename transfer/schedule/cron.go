@@ -39,7 +39,7 @@ func parse(text string) (expression, *errcode.Error) {
 	return expression{*spec}, nil
 }
 
-// sundayAsZero rewrites a weekday field for the library, which does not accept 7.
+// sundayAsZero rewrites a cron day-of-week field that uses 7 for Sunday, which the cron library does not accept.
 func sundayAsZero(field string) string {
 	parts := strings.Split(field, ",")
 	for i, part := range parts {
@@ -77,7 +77,7 @@ func weekday(text string) int {
 	return slices.Index(weekdays, strings.ToLower(text))
 }
 
-// next returns the first time after now at which the expression is due, or the zero time.
+// next returns the first time after now that matches the expression, or the zero time if there is none.
 func (x expression) next(now time.Time) time.Time {
 	if x.Hour&everyHour == everyHour {
 		return x.Next(now)
@@ -101,8 +101,8 @@ func clockAt(t time.Time, zone *time.Location) time.Time {
 	return t.UTC().Add(time.Duration(offset) * time.Second)
 }
 
-// firstReached returns the first moment at which a clock in zone shows the given reading, or jumps
-// past it.
+// firstReached converts the wall-clock time reading to the first instant at which it occurs in zone. If daylight saving
+// time skips that time, it returns the instant at which the clock jumps past it.
 func firstReached(reading time.Time, zone *time.Location) time.Time {
 	withOffsetOf := func(t time.Time) time.Time { return reading.Add(t.Sub(clockAt(t, zone))) }
 	early := withOffsetOf(reading.AddDate(0, 0, -1))

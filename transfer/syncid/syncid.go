@@ -42,7 +42,8 @@ func Prefix(sync string) string {
 	return namespace.Derive(sync, func(name string) string { return transferPrefix + name + "." })
 }
 
-// SyncOf returns the name of the sync in an id from [Variant], and false for other ids.
+// SyncOf returns the name of the sync that a transfer ID belongs to. It returns false if the ID was not created by
+// [Variant].
 func SyncOf(id string) (name string, ok bool) {
 	ns, id := namespace.Split(id)
 	rest, ok := strings.CutPrefix(id, transferPrefix)

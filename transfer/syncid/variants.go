@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// A new transfer avoids the shards of the most recent transfers: neighborsPerNode for each other node, up to
-// maxNeighbors in total. With more transfers per node than that, the others can balance out two that share a shard.
+// To spread the load, a new transfer avoids the shards used by recent transfers. neighborsPerNode recent transfers are
+// tracked for each other node, up to maxNeighbors in total. With more transfers per node than that, the load evens out
+// even if two share a shard.
 const (
 	neighborsPerNode = 8
 	maxNeighbors     = 768
@@ -19,7 +20,7 @@ type Variants struct {
 	shardOf func(id string) int
 	// existing maps ID stems to the IDs of the sync's existing transfers.
 	existing map[string]string
-	// taken holds the shards of the most recent transfers, up to limit.
+	// taken holds the shards used by the most recent transfers. It has at most limit elements.
 	taken []int
 	limit int
 }
@@ -40,8 +41,8 @@ func NewVariants(sync string, nodes int, existing []string, shardOf func(id stri
 	return v
 }
 
-// Choose returns the variant of the id for a path. A file that has a transfer keeps its id, so that the
-// transfer is resumed.
+// Choose returns the variant number to use in the transfer ID for path. If the file already has a transfer, it returns
+// that transfer's variant, so that the transfer is resumed.
 func (v *Variants) Choose(path string) uint8 {
 	existing := v.existing[stem(Of(v.sync, path))]
 	for variant := range uint8(math.MaxUint8) {

@@ -7,14 +7,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Limits of the history: the number of attempts, and the bytes of output per attempt.
+// Limits on a task's history: the number of attempts kept, and the bytes of output kept per attempt.
 const (
 	maxHistory = 20
 	maxOutput  = 4 << 10
 )
 
-// New returns a task that waits for its first attempt. The caller creates its record, then applies
-// Due.
+// New returns a pending task. The caller must store it and then apply a Due event to start the first attempt.
 func New(id string, spec Spec, now time.Time) State {
 	return State{ID: id, Spec: spec, Phase: PhasePending, Created: now, Updated: now}
 }
@@ -72,16 +71,17 @@ func (m *machine) onRecovered() {
 	case PhasePending:
 		m.onDue()
 	case PhaseRunning:
-		// The attempt is recorded before it starts, so it may have run.
+		// The previous node died during an attempt. Attempts are saved as running before they start, so there is no way
+		// to tell whether this one was executed.
 		m.failed(Attempt{Err: m.unknownOutcome("outcome unknown: the node running this attempt is gone")})
 	default:
-		// The previous owner may have stopped before reporting the outcome.
+		// Report the outcome again, in case the previous node stopped before doing so.
 		m.do(Report{})
 	}
 }
 
-// unknownOutcome returns the error of an attempt without a known outcome. Only commands have such
-// attempts.
+// unknownOutcome returns the error for an attempt whose outcome is unknown. This happens only for tasks that run a
+// command.
 func (m *machine) unknownOutcome(message string) *errcode.Error {
 	return &errcode.Error{Code: errcode.ExecFailed, Op: "run", Subject: m.Spec.Command, Message: message}
 }
@@ -183,9 +183,9 @@ func (m *machine) delayAfter(err *errcode.Error) time.Duration {
 	return backoff(m.Planned, err.RetryAfter, m.c.Random)
 }
 
-// onInterrupted handles an attempt that was stopped by its node. The receiver is not at fault, so the attempt does not
-// count toward the limit, and the next owner repeats it immediately. An attempt to run a command stays in the history,
-// and the next attempt gets a new number.
+// onInterrupted handles an attempt that the node itself aborted. The receiver is not at fault, so the attempt does not
+// count toward the limit, and the node that takes over retries it immediately. If the task runs a command, the attempt
+// stays in the history and the next one gets a new number.
 func (m *machine) onInterrupted(ev Interrupted) {
 	if m.Phase != PhaseRunning || ev.Number != m.Attempts {
 		return
@@ -216,8 +216,8 @@ func (m *machine) onRedeliver() {
 	}
 }
 
-// onTryAgain starts an extra attempt. It does not count toward the limit, or a few inbox runs would use up all attempts
-// within minutes.
+// onTryAgain starts an extra attempt. It does not count toward the attempt limit, because a frequently running sync
+// could otherwise use up all attempts within minutes.
 func (m *machine) onTryAgain() {
 	switch {
 	case !m.MayTryAgain(m.c.Now):
@@ -252,8 +252,8 @@ func (m *machine) restartPlan() {
 		m.begin()
 		return
 	}
-	// Start the attempt in a later call, through Wait. The state is about to be recorded, and the
-	// record must never show a request as running.
+	// Use Wait to start the attempt in a later call to Apply. The state is about to be saved, and only tasks that run a
+	// command may be saved as running.
 	m.persist()
 	m.do(Wait{Until: m.c.Now})
 }

@@ -34,7 +34,7 @@ func (m *machine) recordOutcome(a Attempt) {
 // cutOutput truncates output, keeping either its end or its beginning, and replaces control
 // characters and invalid UTF-8.
 func cutOutput(s string, end bool) string {
-	// Truncate first, because replacing a byte may produce three bytes.
+	// Truncate before sanitizing, because each invalid byte expands to a three-byte replacement character.
 	if end {
 		s = s[max(len(s)-maxOutput, 0):]
 	} else {

@@ -13,8 +13,8 @@ type (
 	Due struct{}
 	// Permitted is the response to AwaitPermit.
 	Permitted struct{}
-	// Delivered is the response to the Deliver with the same number. For a task of the kind Submit,
-	// Submitted lists the ids of the transfers created so far.
+	// Delivered is the response to the Deliver effect with the same Number. For a Submit task, Submitted lists the IDs
+	// of the transfers created so far.
 	Delivered struct {
 		Number    int
 		Attempt   Attempt
@@ -47,9 +47,8 @@ func (TryAgain) event()    {}
 func (Update) event()      {}
 func (Cancel) event()      {}
 
-// Effect is an output of Apply: an action that the caller must execute. Effects are executed in
-// order. Effects after a Persist wait until the record is written, and are dropped if another owner
-// has written it.
+// Effect is an action that Apply returns for the caller to execute. Effects must be executed in order. Those after a
+// Persist wait until the state is saved, and are dropped if another node saved it first.
 type Effect interface{ effect() }
 
 // Effects returned by Apply.
@@ -62,9 +61,11 @@ type (
 	Stop struct{}
 	// Wait schedules a Due event for Until. A later Wait replaces it.
 	Wait struct{ Until time.Time }
-	// AwaitPermit requests Permitted as soon as an attempt may start. A later Deliver cancels it.
+	// AwaitPermit requests a Permitted event as soon as an attempt is allowed to start. A later Deliver cancels the
+	// request.
 	AwaitPermit struct{}
-	// Report notifies the transfer or group that triggered the task that it finished. It may be repeated.
+	// Report tells the transfer or group that triggered the task that the task has finished. It may be sent more than
+	// once.
 	Report struct{}
 )
 
@@ -82,7 +83,7 @@ type Context struct {
 	Node string
 	// Random is uniform in [0,1), for jitter.
 	Random float64
-	// Leaving is set if the task is about to move to another owner, which makes the next attempt.
+	// Leaving is set if the task is about to move to another node, which will make the next attempt.
 	Leaving bool
 	// Throttled is set if the node is at its limit of concurrent attempts for the task's command or host.
 	Throttled bool

@@ -11,7 +11,8 @@ import (
 // Refusals collects the members for which a Submit attempt could not create a transfer.
 type Refusals struct {
 	count int
-	// member and cause describe the rejection that determines whether the task is retried.
+	// member and cause identify the most significant rejection, which is reported as the attempt's error and determines
+	// whether the task is retried.
 	member string
 	cause  *errcode.Error
 	// lines holds one line per rejection, up to the size limit for an attempt's output.
@@ -22,7 +23,8 @@ type Refusals struct {
 func (r *Refusals) Add(member string, err *errcode.Error) {
 	ns, id := namespace.Split(member)
 	r.count++
-	// A permanent rejection must not fail the task if a later attempt could still create another transfer.
+	// Prefer a temporary error over a permanent one, so that the task is retried as long as any transfer could still be
+	// created.
 	if r.cause == nil || (isPermanent(Submit, r.cause) && !isPermanent(Submit, err)) {
 		r.member = id
 		r.cause = err

@@ -89,7 +89,8 @@ func NormalizeUpdate(s Spec) (Spec, *errcode.Error) {
 	return n, err
 }
 
-// with returns a copy of s updated with the fields that are set in by, which is the Spec of an [Update].
+// with returns a copy of s with the changes from a webhook [Update] applied. Fields that are zero in by are left
+// unchanged.
 func (s Spec) with(by Spec) Spec {
 	s.URL = cmp.Or(by.URL, s.URL)
 	s.Secret = cmp.Or(by.Secret, s.Secret)
@@ -125,7 +126,7 @@ func invalid(code errcode.Code, field, format string, args ...any) *errcode.Erro
 	return e
 }
 
-// NewSecret returns the secret of a webhook for a random key of 24 to 64 bytes.
+// NewSecret encodes a random key of 24 to 64 bytes as a webhook secret.
 func NewSecret(random []byte) string {
 	return request.SecretPrefix + base64.StdEncoding.EncodeToString(random)
 }

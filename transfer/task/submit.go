@@ -30,7 +30,7 @@ func VarsOf(member, destination, group, task string) Vars {
 	}
 }
 
-// lastSegment returns the last segment of a destination's path, decoded unless the result would have
+// lastSegment returns the last segment of a destination's path. It is percent-decoded, unless decoding would introduce
 // a slash.
 func lastSegment(destination string) string {
 	path := place.Literal(destination)
@@ -105,7 +105,7 @@ func (e *expander) expandPlace(template place.Place, field string) place.Place {
 		authority = authority[:i]
 	}
 	if strings.ContainsAny(authority, "{}") && e.err == nil {
-		// The name of a file must not be able to select the server.
+		// Variables can hold untrusted file names, which must not control which server is contacted.
 		e.err = invalid(errcode.Template, field, "URL host must not contain variables")
 	}
 	encoded := make(map[string]string, len(e.values))
@@ -138,8 +138,8 @@ func percentEncode(s string) string {
 	return out.String()
 }
 
-// checkTemplate checks whether a template can create a valid transfer, by expanding it for a
-// member of each kind.
+// checkTemplate returns an error if a template cannot produce a valid transfer. It tries the template with a sample
+// file, object and web URL, and accepts it if any of them works.
 func checkTemplate(template *request.Spec) *errcode.Error {
 	if template == nil {
 		return invalid(errcode.Template, "submit.transfer", "template is required")

@@ -27,8 +27,8 @@ type Spec struct {
 	Hook   `record:",inline"`
 	// Command is the name of an Exec task's command in the node's configuration.
 	Command string `record:"command"`
-	// Template is used by a Submit to create one transfer for each completed member. It may have
-	// variables, so it is not normalized.
+	// Template is used by a Submit task to create one transfer for each completed member of the group. It is not
+	// normalized, because it may contain variables.
 	Template *request.Spec
 	// Text is the text of a Notification, and Channel is its receiver. A message replaces earlier
 	// messages with the same Tag. If Expires is not zero, the message is not sent after that time.
@@ -52,7 +52,7 @@ const (
 	Binary = request.Binary
 )
 
-// Calling returns the spec of a task that calls a receiver.
+// Calling returns the spec for a task that calls the webhook r.
 func Calling(r *request.Receiver) Spec {
 	return Spec{Kind: Webhook, URL: r.URL, Secret: r.Secret, Hook: r.Hook}
 }
@@ -81,8 +81,7 @@ type Attempt struct {
 	Start time.Time `record:"start"`
 	End   time.Time `record:"end"`
 	Node  string    `record:"node"`
-	// Status is the status code of a webhook's response, 0 without one; Exit is the exit code of a
-	// command.
+	// Status is the HTTP status of a webhook's response, or 0 if there was none. Exit is a command's exit code.
 	Status  int `record:"status"`
 	Exit    int
 	HasExit bool
@@ -95,7 +94,7 @@ type Attempt struct {
 type State struct {
 	ID   string `record:"id"`
 	Spec Spec
-	// CompletionGroup or Transfer names the trigger of the task.
+	// CompletionGroup or Transfer is the ID of the group or transfer that triggered the task.
 	CompletionGroup string `record:"completion_group"`
 	Transfer        string `record:"transfer"`
 	Phase           Phase  `record:"phase"`
@@ -105,7 +104,8 @@ type State struct {
 	Planned  int `record:"planned"`
 	// History lists the most recent attempts, oldest first.
 	History []Attempt `record:"history"`
-	// NotBefore is when a pending task is retried. For a running task it is set only during a [TryAgain].
+	// NotBefore is when a pending task will be retried. For a running task, it is set only during an extra attempt
+	// requested by [TryAgain].
 	NotBefore time.Time `record:"not_before"`
 	Created   time.Time `record:"created"`
 	Updated   time.Time `record:"updated"`
@@ -122,6 +122,6 @@ func (s *State) OfSync() bool {
 	return s.HasEventData() && s.CompletionGroup == "" && s.Transfer == ""
 }
 
-// HasEventData reports whether Spec.Text is the data of the task's event, as JSON. Such a task does not
-// depend on its trigger, which may be retried or deleted before the delivery.
+// HasEventData reports whether Spec.Text holds the JSON payload of the task's event. Such a task does not need the
+// transfer or group that triggered it, which may be retried or deleted before the event is delivered.
 func (s *State) HasEventData() bool { return s.Spec.Kind != Notification && s.Spec.Text != "" }

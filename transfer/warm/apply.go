@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// failureRoom is the number of bytes reserved in a record for saving a run's failure.
+// failureRoom is the number of bytes kept free in a set's record so that there is always room to save an error.
 const failureRoom = 1024
 
 // Set is a warm set's in-memory state on the node that owns it. A Set with only a Name does not exist yet.
@@ -17,23 +17,23 @@ type Set struct {
 	State
 	// committed is the state last persisted or loaded, or nil if the set does not exist.
 	committed *State
-	// check is the run's check phase, which finds the items to download, or nil once that phase is over. checks counts
-	// the check phases started.
+	// check is the state of the run's check phase, which determines the items to download. It is nil once that phase is
+	// over. checks is the number of check phases started so far.
 	check  *check
 	checks int
-	// collecting is set if there are results for the next checkpoint to save.
+	// collecting is set while there are unsaved results waiting for the next checkpoint.
 	collecting bool
-	// finishing is the run for which a runFinished event is pending, or "".
+	// finishing is the ID of a run that is about to end because its runFinished event is pending, or "".
 	finishing string
-	// stopping is set while the downloads are being canceled. Requests are stashed until that is done.
+	// stopping is set while the downloads are being canceled. Incoming requests are deferred until that is done.
 	stopping bool
 }
 
 // Exists reports whether the set has been created.
 func (s *Set) Exists() bool { return s.committed != nil }
 
-// Idle reports whether the set needs no events before the next request, or before until if that is
-// not zero. An idle set may be dropped from memory and recovered from its record.
+// Idle reports whether the set has no work in progress. If until is nonzero, it is the time of the next scheduled run.
+// An idle set may be evicted from memory and reloaded from its record later.
 func (s *Set) Idle() (idle bool, until time.Time) {
 	return !s.busy() && !s.stopping && !s.collecting, s.Next
 }
@@ -87,7 +87,7 @@ type machine struct {
 
 func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }
 
-// clone returns a copy that later changes of the state do not affect.
+// clone returns a copy of s that is not affected by later changes to s.
 func (s *State) clone() *State {
 	c := *s
 	c.Items = slices.Clone(s.Items)
@@ -95,7 +95,8 @@ func (s *State) clone() *State {
 	return &c
 }
 
-// persist writes the state, unless that would leave fewer than room bytes free in the record.
+// persist saves the state and reports whether it did. It saves nothing if fewer than room bytes would remain free in
+// the record.
 func (m *machine) persist(room int) bool {
 	if !m.Fits(&m.State, room) {
 		return false
@@ -184,13 +185,14 @@ func (m *machine) onConfigure(ev Configure) *errcode.Error {
 		m.State = before
 		return tooLarge()
 	}
-	// The settings and the run are persisted in the same write, so that a caller can wait for the run to finish.
+	// The new settings and the start of the run are saved in a single write, so the response already describes a run
+	// that the caller can wait for.
 	m.do(Respond{})
 	m.begin()
 	return nil
 }
 
-// stopForRequest stashes the request, stops the run and its downloads, and then handles the request again.
+// stopForRequest defers the current request until the run and its downloads have been stopped.
 func (m *machine) stopForRequest() {
 	m.do(Hold{})
 	m.stop(false)

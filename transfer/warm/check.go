@@ -7,20 +7,20 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxRunDelay is how long unfinished checks may delay the next run once it is due. It is measured from
-// the last result of a check.
+// maxRunDelay is how long a run that is due waits for the previous run's unfinished checks, measured from the most
+// recent check result.
 const maxRunDelay = 10 * time.Second
 
 // check is the first phase of a run: it reads the list, checks the sources and creates downloads.
 type check struct {
-	// list holds the new list while the downloads that were removed from it are canceled.
+	// list holds the newly read URL list while downloads that are no longer on it are being canceled.
 	list ListRead
-	// open counts the items that are being checked. progress is the time of the last result, zero
-	// while the list is read.
+	// open is the number of items still being checked. progress is the time of the most recent check result, or zero
+	// while the list is being read.
 	open     int
 	progress time.Time
-	// found holds the downloads that are still to be created. admitted maps item indexes to the sizes of the downloads
-	// already accepted.
+	// found holds the downloads that the check found to be needed but that are not created yet. admitted holds the
+	// sizes of the downloads that this run has already started, keyed by item index.
 	found    []Download
 	admitted map[int]int64
 }
@@ -44,8 +44,8 @@ func (m *machine) endCheck() {
 // isChecking reports whether the check with this number is still current.
 func (m *machine) isChecking(number int) bool { return m.check != nil && m.checks == number }
 
-// onListRead cancels the downloads that are no longer on the list. The items are kept until that is done, so that the
-// record tracks each download until it finishes.
+// onListRead cancels the downloads that are no longer on the list. Their items are removed only afterwards, so that the
+// saved state tracks every download until it finishes.
 func (m *machine) onListRead(ev ListRead) {
 	if !m.isChecking(ev.Check) {
 		return
@@ -80,7 +80,8 @@ func (m *machine) failCheck(err *errcode.Error) {
 	m.commit()
 }
 
-// checkItems replaces the items with the list's entries and checks the items that have no download yet.
+// checkItems updates the set's items to match the URL list, and starts checking which of them have changed at the
+// source. Items that already have a download or an outcome are skipped.
 func (m *machine) checkItems(list ListRead) {
 	m.setList(list.List, m.Identify)
 	m.ListWarnings = list.Warnings
@@ -125,7 +126,7 @@ func (m *machine) onItemChecked(ev ItemChecked) {
 	}
 }
 
-// startDownloads records the downloads that were found, and then creates them.
+// startDownloads starts downloads for the items found to need one. It saves their IDs before creating them.
 func (m *machine) startDownloads() {
 	c := m.check
 	sizes := map[int]int64{}

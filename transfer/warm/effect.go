@@ -10,16 +10,15 @@ import (
 // Effect is an output of Apply: an action that the caller must execute.
 type Effect interface{ effect() }
 
-// Ordered effects. Each waits until the earlier ones are done or have a response, including those from earlier events.
-// They are dropped if another owner has written the record.
+// Effects that are executed in order. Each waits until all earlier ones, including those from previous events, have
+// finished or received a response. They are dropped if another node has saved the state in the meantime.
 type (
-	// Persist writes the record. The write may store the State of a later Persist instead, unless an
-	// effect that needs a response is between them: the record must not name a new run before the
-	// group of the previous run is closed.
+	// Persist saves the state. It may be merged with a later Persist, but not across an effect that needs a response,
+	// because a new run must not be saved before the previous run's completion group is closed.
 	Persist struct{ State *State }
 	// Remove removes the record.
 	Remove struct{}
-	// Respond responds to the request with the state of the last Persist before this effect.
+	// Respond replies to the current request with the state saved by the preceding Persist.
 	Respond struct{}
 	// Then applies an event.
 	Then struct{ Event Event }
@@ -31,13 +30,14 @@ type (
 	}
 	// ReadList starts to read the list. Later effects do not wait for its response, ListRead.
 	ReadList struct{ Check int }
-	// CreateDownloads creates a run's completion group and downloads. It may skip downloads after an EndCheck. The
-	// response is Created.
+	// CreateDownloads creates a run's completion group and downloads. If an EndCheck occurs meanwhile, it may skip the
+	// remaining downloads. The response is Created.
 	CreateDownloads struct {
 		Run      string
 		Requests []request.Spec
 	}
-	// CloseGroup enables a completion group, or deletes it if it has no members. The response is Tick.
+	// CloseGroup is issued once all downloads of a run exist. It enables the run's completion group so that its task
+	// can start, or deletes the group if it has no members. The response is Tick.
 	CloseGroup struct{ Group Group }
 	// RemoveVersions deletes files. The response is VersionsRemoved.
 	RemoveVersions struct{ Destinations []string }
@@ -52,9 +52,9 @@ type (
 
 // Immediate effects. They are not ordered with respect to other effects.
 type (
-	// Hold stashes the request until Release.
+	// Hold defers the current request until the next Release effect.
 	Hold struct{}
-	// Release applies the stashed requests.
+	// Release applies the requests that were deferred by Hold.
 	Release struct{}
 	// BeginCheck starts a run's check phase, which reads the list and checks the sources.
 	BeginCheck struct{}
@@ -99,7 +99,7 @@ type Download struct {
 	Latest *Version
 }
 
-// Group is the completion group of a run; ID is "" for none.
+// Group identifies a run's completion group. ID is "" if there is none.
 type Group struct {
 	ID         string
 	HasMembers bool

@@ -20,10 +20,12 @@ type Context struct {
 	Fits func(s *State, room int) bool
 }
 
-// Requests. Each may be repeated, and results in an error, a Respond or a Hold.
+// Events that represent requests. Each may be sent more than once, and results in an error, a Respond effect or a Hold
+// effect.
 type (
-	// Configure creates the set and starts its first run. With Replace, an existing set gets the new settings. Same is
-	// true if it already has them. Secret signs webhook deliveries if neither Spec nor the existing set has a secret.
+	// Configure creates the set and starts its first run. If Replace is set, it updates the settings of an existing
+	// set. Same is true if the existing set already has these settings. Secret is used to sign webhook deliveries if
+	// neither Spec nor the existing set has a secret.
 	Configure struct {
 		Spec          Spec
 		Secret        string
@@ -35,7 +37,8 @@ type (
 	Delete struct{}
 )
 
-// Reports. Check is the number of the BeginCheck that a report belongs to.
+// Events that represent notifications and responses to effects. A Check field identifies the check phase that the event
+// belongs to.
 type (
 	// Recovered reports that the state was loaded from its record.
 	Recovered struct{ State State }
@@ -45,7 +48,7 @@ type (
 	Tick struct{}
 	// CheckpointDue reports that the CheckpointAt timer fired.
 	CheckpointDue struct{}
-	// ListRead is the response to ReadList. Warnings names the list's unused fields.
+	// ListRead is the response to ReadList. Warnings lists the fields in the URL list that were ignored.
 	ListRead struct {
 		Check    int
 		List     []ListEntry
@@ -64,8 +67,8 @@ type (
 		Outcome  Outcome
 		Err      *errcode.Error
 	}
-	// Created is the response to CreateDownloads. Refused maps the IDs of rejected downloads to their errors. The other
-	// Transfers may exist.
+	// Created is the response to CreateDownloads. Refused maps the IDs of rejected downloads to their errors. The
+	// remaining IDs in Transfers may or may not have been created.
 	Created struct {
 		Transfers []string
 		Refused   map[string]*errcode.Error
@@ -81,7 +84,7 @@ type (
 	VersionsRemoved struct{ Destinations []string }
 )
 
-// Events that a set sends itself through Then.
+// Internal events, which a set sends to itself using the Then effect.
 type (
 	checkFinished struct{ check int }
 	runFinished   struct{ run string }

@@ -70,8 +70,8 @@ func (s *State) destination(i *Item) place.Place {
 	return s.Spec.Download.Destination.Below(folder + s.Started.Format(stampLayout) + "-" + name)
 }
 
-// headers returns the set's headers for a URL. Credentials are sent only to the server that has the
-// list. Stores get no headers, and non-HTTP servers get only a login.
+// headers returns the configured headers that may be sent to source. Credentials are sent only to the server that hosts
+// the URL list. Local files and buckets get no headers, and other non-HTTP servers get only the Basic credentials.
 func (s *State) headers(source place.Place) []place.Header {
 	scheme := source.Scheme()
 	home, err := url.Parse(s.Spec.Download.Source.URL())

@@ -8,11 +8,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// checkpointDelay is how long results are collected before they are recorded, and how long downloads
-// wait for the checks of other items.
+// checkpointDelay is how long results are batched before they are saved. It is also the longest that a download waits
+// for other items to be checked before it starts.
 const checkpointDelay = 2 * time.Second
 
-// advance ends a run that is complete, and begins a run that is due.
+// advance finishes the current run if it is complete, or starts a new run if one is due.
 func (m *machine) advance() {
 	if !m.Exists() || m.stopping {
 		return
@@ -64,7 +64,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	m.do(find)
 }
 
-// onFound resumes the run described by the record.
+// onFound resumes a run that was loaded from its record, once it is known which of its downloads exist.
 func (m *machine) onFound(ev Found) {
 	if m.stopping {
 		return
@@ -154,8 +154,8 @@ func (m *machine) onCheckpoint() {
 	}
 }
 
-// removeObsolete removes old versions. The state must be committed, so that their successors are
-// recorded first.
+// removeObsolete removes old versions of items. The state must be committed first, so that the versions that replace
+// them are already saved.
 func (m *machine) removeObsolete() {
 	if len(m.Obsolete) > 0 {
 		m.do(RemoveVersions{slices.Clone(m.Obsolete)})

@@ -30,8 +30,8 @@ const (
 // Spec is the user's specification of a warm set.
 type Spec struct {
 	Name string
-	// Download is the template for all downloads. Its Source is the URL of the list, or "" if the
-	// field List holds the list itself. Its Destination is a folder and ends in a slash.
+	// Download is the template for all downloads. Its Source is the location of the URL list, or "" if the list is
+	// given inline in List. Its Destination is a folder and ends in a slash.
 	Download request.Spec
 	List     []byte `record:"list"`
 	// Group is the template for the completion group of each run.
@@ -39,7 +39,8 @@ type Spec struct {
 	// Every and Cron are the schedule. If neither is set, the set runs only on request.
 	Every time.Duration `option:"every"`
 	Cron  string        `option:"cron"`
-	// MaxItems limits the number of items, MaxBytes the sum of their sizes; 0 is no limit.
+	// MaxItems limits the number of items, and MaxBytes limits their total size. Zero means the default for MaxItems
+	// and no limit for MaxBytes.
 	MaxItems int   `option:"max_items"`
 	MaxBytes int64 `option:"max_bytes"`
 	// Keep is how many versions of each item are kept.
@@ -62,8 +63,8 @@ func CheckName(name string) *errcode.Error {
 	return nil
 }
 
-// Normalize checks a Spec and returns it in its canonical form, with defaults filled in. The error
-// names the field as package transfer does; fields of the download have the prefix "download.".
+// Normalize validates s and returns its canonical form, with defaults filled in. Errors name the invalid field as in
+// package transfer, with the prefix "download." for fields of the download template.
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	if e := CheckName(s.Name); e != nil {
 		return s, e

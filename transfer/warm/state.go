@@ -33,7 +33,7 @@ const (
 	Skipped Outcome = "SKIPPED"
 )
 
-// ListEntry is one entry of a list, as written there.
+// ListEntry is an entry parsed from a warm set's URL list.
 type ListEntry struct {
 	URL      string `record:"url"`
 	Mirrors  []string
@@ -49,8 +49,8 @@ type Item struct {
 	ListEntry `record:",inline"`
 	Outcome   Outcome        `record:"outcome"`
 	Err       *errcode.Error `record:"error"`
-	// Transfer is the id of the last run's download, "" for none. It is set before the download is
-	// created.
+	// Transfer is the ID of the item's download in the last run, or "" if there was none. It is set before the download
+	// is created.
 	Transfer string `record:"transfer"`
 	// Versions are the kept versions, newest last.
 	Versions []Version `record:"versions"`
@@ -59,16 +59,16 @@ type Item struct {
 // Version is one downloaded version of an item.
 type Version struct {
 	Destination string
-	// Requested identifies the URL in the list, ignoring any signature. It is "" if it is not
-	// known.
+	// Requested identifies the listed URL that this version was downloaded from, ignoring any signature. It is "" if
+	// the URL is not known.
 	Requested string
-	// Validator is from the source; Size is the number of bytes stored.
+	// Validator holds the source's ETag and modification date. Size is the number of bytes stored.
 	Validator content.Validator
 	Size      int64
 	// CRC64 is the content's CRC-64/NVME, if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
-	// Warning is the warning of the download, or nil.
+	// Warning is the warning that the download reported, if any.
 	Warning *errcode.Error
 	// Checksum is the checksum in the list, or "".
 	Checksum string
@@ -77,7 +77,7 @@ type Version struct {
 	Time   time.Time
 }
 
-// Remembered describes the download of a version.
+// Remembered returns a description of the download that produced v, for checking whether v is still current.
 func (v *Version) Remembered() *current.Remembered {
 	r := &current.Remembered{
 		Source: current.Source{Validator: v.Validator, Requested: v.Requested, Size: v.Size},
@@ -111,13 +111,13 @@ func (i *Item) fail(e *errcode.Error) {
 // State is the state of a set.
 type State struct {
 	Spec Spec `record:",inline"`
-	// Run is the id of the current or last run, and of its completion group.
+	// Run is the ID of the current or most recent run. It is also the ID of the run's completion group.
 	Run string `record:"run"`
 	// Running is set until the run finishes. Fetching is set once all of the run's downloads are created.
 	Running  bool `record:"running"`
 	Fetching bool `record:"fetching"`
-	// Started and Ended are the start and the end of the last run. Succeeded is the start of the
-	// last run without a failure. Next is the start of the next run, or zero if it is not known.
+	// Started and Ended are the start and end times of the last run. Succeeded is the start time of the last run that
+	// had no failures. Next is when the next run starts, or zero if unknown.
 	Created   time.Time `record:"created"`
 	Started   time.Time `record:"started"`
 	Ended     time.Time `record:"ended"`
@@ -126,7 +126,7 @@ type State struct {
 	Items     []Item    `record:"items"`
 	// Omitted counts the entries of the list beyond MaxItems.
 	Omitted int `record:"left_out"`
-	// ListWarnings name the fields of the list that are not used.
+	// ListWarnings lists the fields in the URL list that were ignored.
 	ListWarnings []string `record:"list_warnings"`
 	// Err is the reason the last run failed as a whole, usually because its list could not be read.
 	Err *errcode.Error `record:"error"`
@@ -140,7 +140,7 @@ func (s *State) configure(spec Spec, now time.Time) {
 		s.Created = now.UTC()
 	}
 	if s.Spec.Download.Destination.Place != spec.Download.Destination.Place {
-		// The new destination has none of the old versions.
+		// Forget the old versions, since they do not exist at the new destination.
 		s.Items = nil
 		s.Obsolete = nil
 	}
@@ -180,8 +180,8 @@ func (s *State) plan(now time.Time) {
 	s.Next = schedule.Next(s.Spec.Every, s.Spec.Cron, s.Started, now).UTC()
 }
 
-// recoverRun prepares a recorded state for a new owner. Missing lists the downloads that were recorded
-// but never created.
+// recoverRun prepares a loaded state for use by the node that took over the set. missing lists the downloads whose IDs
+// were saved but that were never created.
 func (s *State) recoverRun(missing []string, now time.Time) {
 	for _, id := range missing {
 		if item := s.awaiting(id); item != nil {
@@ -242,7 +242,7 @@ func (s *State) pending() (transfers []string) {
 	return transfers
 }
 
-// awaiting returns the item that waits for a download, or nil.
+// awaiting returns the item that is waiting for the given transfer, or nil if there is none.
 func (s *State) awaiting(transfer string) *Item {
 	for i := range s.Items {
 		if item := &s.Items[i]; item.pending() && item.Transfer == transfer {
@@ -263,10 +263,9 @@ func (s *State) refuse(transfer string, e *errcode.Error) {
 // inRun reports whether the current run has created a download for an item.
 func (s *State) inRun(i Item) bool { return strings.HasPrefix(i.Transfer, s.Run+"-") }
 
-// setList replaces the items with the entries of a list, and returns the unfinished downloads that
-// must be canceled. Items that are still in the list keep their versions, and keep their download
-// if it is unfinished or belongs to this run. The function identify returns the identity of a URL,
-// ignoring any signature.
+// setList replaces the items with the entries of list, and returns the unfinished downloads that must be canceled.
+// Items that are still in the list keep their versions, and keep their download if it is unfinished or belongs to this
+// run. identify maps a URL to a key that ignores any signature.
 func (s *State) setList(list []ListEntry, identify func(url string) string) (unwanted []string) {
 	known := map[string]*Item{}
 	before := s.pending()
@@ -301,13 +300,13 @@ func (s *State) setList(list []ListEntry, identify func(url string) string) (unw
 	return slices.DeleteFunc(before, func(id string) bool { return kept[id] })
 }
 
-// itemKey identifies an item across runs. It ignores the query, which may be a new signature each
-// time.
+// itemKey returns a key that identifies an item across runs. It ignores the URL's query, which may hold a different
+// signature each time.
 func itemKey(l *ListEntry) string { return place.RedactLocation(l.URL) + "\x00" + l.Name }
 
-// applyMaxBytes skips downloads that would make the set exceed MaxBytes. Both maps are keyed by the
-// index of the item. The map sizes holds the new sizes of the items to be downloaded; unknown sizes
-// count as 0. The map admitted holds the sizes of the downloads that this run has already started.
+// applyMaxBytes skips downloads that would make the set exceed MaxBytes. sizes holds the sizes of the items to be
+// downloaded, with unknown sizes counting as 0. admitted holds the sizes of the downloads that this run has already
+// started. Both are keyed by item index.
 func (s *State) applyMaxBytes(sizes, admitted map[int]int64) {
 	if s.Spec.MaxBytes == 0 {
 		return
@@ -347,9 +346,9 @@ func (s *State) addVersion(i *Item, v Version) {
 	s.Obsolete = s.Obsolete[max(0, len(s.Obsolete)-maxVersions):]
 }
 
-// discard marks the destination of a canceled download as obsolete, because a node may have
-// published the file just before it crashed. It does nothing if the set keeps only one version
-// of each item, or if the destination belongs to a kept version.
+// discard schedules the destination of a canceled download for removal, because a node may have published the file just
+// before it crashed. It does nothing if the set keeps only one version of each item, or if the destination belongs to a
+// kept version.
 func (s *State) discard(i *Item, destination string) {
 	if s.Spec.Keep > 1 && !slices.ContainsFunc(i.Versions, func(v Version) bool { return v.Destination == destination }) {
 		s.Obsolete = append(s.Obsolete, destination)

@@ -28,14 +28,15 @@ const (
 const (
 	htmlExtensions = " html htm xhtml xht shtml "
 	textExtensions = " txt text log md rst xml sh bash ps1 bat py conf cfg ini out doc xls "
-	// Grouped by line: packages and disks, tables, models, scientific data, and documents.
+	// One category per line: packages and disks, tables, models, scientific data (two lines), and documents.
 	dataExtensions = " z cpio pkg vmdk bin dat data dump bak sig asc gpg pem crt der p12 torrent" +
 		" csv tsv json jsonl ndjson geojson yaml yml toml sql db mdb dbf arff sas7bdat xpt" +
 		" ckpt pt pth pb pkl pickle joblib model weights msgpack pdparams" +
 		" cdf grib grib2 grb grb2 bufr fits mat rds rdata rda dta sav segy sgy mseed mtx edf bdf" +
 		" fasta fastq fa fq fna faa vcf bed bedgraph gtf gff gff3 gbff mzml pdb cif mmcif sdf mol2" +
 		" rtf ics ipynb gltf stl "
-	// Grouped by line: archives, packages, disk images, tables, models, scientific data, documents and media.
+	// The extensions are grouped by category: archives, packages, disk images, tables, models, scientific data,
+	// documents and media.
 	binaryExtensions = " zip zipx gz tgz bgz bz2 tbz tbz2 xz txz zst zstd tzst lz4 lz lzma lzo 7z rar tar cab" +
 		" deb udeb rpm ipk apk xapk aab aar ipa jar war whl egg conda gem crate nupkg vsix xpi crx" +
 		" msi msix msixbundle msu appx exe dll dmg appimage flatpak snap wasm" +

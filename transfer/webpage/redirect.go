@@ -24,8 +24,8 @@ var (
 	nameHash = lazyregexp.New(`-[0-9a-f]{12}`)
 )
 
-// guess applies heuristics to a page that there is no firm evidence against. It returns why the page may be unwanted
-// and a hint, or empty strings.
+// guess uses heuristics to decide whether a web page is unwanted when there is no firm evidence. It returns the reason
+// and a hint for the user, or empty strings if the page seems intended.
 func guess(spec *request.Spec, response *Content) (reason, advice string) {
 	source := spec.Source.URL()
 	final := response.Redacted.ActualURL
@@ -40,8 +40,8 @@ func guess(spec *request.Spec, response *Content) (reason, advice string) {
 	return "", ""
 }
 
-// NeedsWholeHead reports whether classifying a response requires more than the first tag, so that [Decided] does not
-// apply.
+// NeedsWholeHead reports whether a response cannot be classified from its first HTML tag alone, in which case the
+// caller must keep reading even if [Decided] returns true.
 func NeedsWholeHead(source string, shown content.Response) bool {
 	return shown.Page() && (leadsToLogin(source, shown.ActualURL) || strings.HasSuffix(shown.ActualURL, "/"))
 }
@@ -60,14 +60,14 @@ func isPersonal(r *content.Response) bool {
 	})
 }
 
-// losesExtension reports whether a URL with a file extension was redirected to a URL without it. Portals do this to
-// file requests, but so do DOI resolvers.
+// losesExtension reports whether a URL with a file extension was redirected to a URL without it. This suggests a
+// captive portal or login page, although DOI resolvers do it too.
 func losesExtension(source, final string) bool {
 	extension := strings.ToLower(fileExtension().FindString(place.FileName(source)))
 	if final == "" || extension == "" || asksForPage(source) || place.Nameless(source) {
 		return false
 	}
-	// A redirect to HTTPS, to a mirror or to a folder keeps the name.
+	// Legitimate redirects, such as to HTTPS, to a mirror or to a folder, preserve the extension.
 	return !strings.Contains(strings.ToLower(final)+"/", extension+"/")
 }
 
@@ -78,8 +78,9 @@ func isFolderIndex(response *Content) bool {
 	return hasTitle && strings.HasSuffix(response.Redacted.ActualURL, "/")
 }
 
-// JudgeUpload returns refusal if a login page or captive portal intercepted an upload to url, and warning if it may
-// have. An upload that does not write a file at url, such as a POST, often legitimately ends at a result page.
+// JudgeUpload checks whether a login page or captive portal intercepted an upload to url. It returns a non-nil refusal
+// if so, and a warning if it is unsure. A web page is often a legitimate response to an upload that does not write a
+// file at url, such as a POST.
 func JudgeUpload(url string, writesFile, interceptable bool, response *content.Response, body []byte) (warning, refusal *errcode.Error) {
 	isPage := response.StatusCode == http.StatusOK && isHTML(body, response.Page()) // Apache adds a page to status 201
 	final := response.ActualURL

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// HeadSize is the largest number of bytes at the start of the content that are examined.
+// HeadSize is the maximum number of leading bytes that are examined.
 const HeadSize = 4 << 10
 
-// MaxSize is the maximum size in bytes of content that may be a page sent instead of a file.
+// MaxSize is the size in bytes of the largest content that is suspected of being a web page sent in place of a file.
 const MaxSize = 1 << 20
 
 const (
@@ -93,8 +93,8 @@ func isBinary(head []byte) bool {
 	})
 }
 
-// text returns content without a byte order mark. For UTF-16, only the ASCII characters are kept
-// intact. Other content is not copied.
+// text returns head without any byte order mark. UTF-16 is converted to one byte per code unit, preserving only ASCII
+// characters. For other encodings, the result is a subslice of head.
 func text(head []byte) []byte {
 	if bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff")) {
 		low := 0

@@ -30,12 +30,12 @@ import (
 
 // Content is the start of a response or of a file.
 type Content struct {
-	// Type is the Content-Type, "" if there is none.
+	// Type is the Content-Type, or "" if there is none.
 	Type string
 	// Head holds the first bytes of the content: HeadSize bytes, the whole content, or enough bytes
 	// for [Decided] to return true.
 	Head []byte
-	// Listing is set for a response whose file was found in the listing of a folder.
+	// Listing describes how the response compares with the file's entry in a folder listing, if there is one.
 	Listing Listing
 	// Size is the size of the whole response in bytes, or content.UnknownSize.
 	Size int64
@@ -55,7 +55,8 @@ const (
 	Unlisted Listing = iota
 	// Listed indicates that the listing contains the file but neither confirms nor contradicts the response.
 	Listed
-	// ListedAlike indicates that the response has the listed size or time, so it is the file regardless of its content.
+	// ListedAlike indicates that the response has the size or modification time shown in the listing, so it is accepted
+	// regardless of its content.
 	ListedAlike
 	// ListedOtherwise indicates that the response does not have the listed size.
 	ListedOtherwise
@@ -85,8 +86,8 @@ func CompareListing(listed, got *content.Version, encoded bool) Listing {
 type Previous struct {
 	// Exists is set if there is a file that the download replaces or supersedes.
 	Exists bool
-	// Content is the start of that file, if it can be read. If there is no such file, only Content.Type is
-	// set, to the type of the last download.
+	// Content holds the first bytes of the existing file, if it is readable. If no file exists, only Content.Type is
+	// set, to the content type of the last download.
 	Content
 }
 
@@ -107,8 +108,8 @@ const (
 )
 
 // Applies reports whether a download response with this content type could be an unexpected web page, in which case
-// [Judge] needs its first bytes. It returns false if a checksum is declared, since that is a stricter test, unless a
-// long-retry job must distinguish a captive portal's page from wrong content.
+// [Judge] needs its first bytes. It returns false if a checksum is declared, since that is a stricter test. The
+// exception is a job with RetryFor set, which must tell a captive portal's page from wrong content.
 func Applies(spec *request.Spec, contentType string) bool {
 	if !spec.Source.Scheme().OverHTTP() || (spec.HasChecksum() && !spec.RetryPolicy().Outlasts(&errcode.Error{Code: errcode.WebPage})) {
 		return false
@@ -154,9 +155,9 @@ func refusal(reason string) *errcode.Error {
 		"or send the header 'Accept: text/html'", reason)
 }
 
-// JudgeName decides from a response's headers whether a download may use the file name from a redirect. This check is
-// needed because [Judge] would accept any page under a name such as login.html. For Warn, the download keeps the name
-// from its own URL.
+// JudgeName decides, based on a response's headers, whether a download may take its file name from a redirect. This
+// check is needed because [Judge] would accept any page saved under a name such as login.html. If the result is Warn,
+// the download keeps the name from its original URL.
 func JudgeName(source place.End, shown content.Response) Result {
 	spec := &request.Spec{Source: source}
 	response := Content{Type: shown.ContentType(), Redacted: shown}
@@ -172,8 +173,8 @@ func JudgeName(source place.End, shown content.Response) Result {
 	return Accept
 }
 
-// JudgeSaved is [Judge] for a saved file that begins with head, and came with the given response. It accepts
-// everything but web pages.
+// JudgeSaved is like [Judge], but for a file that was already saved. head is the start of the file, and shown is the
+// response that it came from. It accepts anything that is not a web page.
 func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Result {
 	response := Content{Type: shown.ContentType(), Head: Inflate(head), Size: shown.FileSize(), Redacted: shown}
 	if !isHTML(response.Head, shown.Page()) || spec.HasChecksum() {
@@ -183,7 +184,8 @@ func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Result 
 	return result
 }
 
-// objection returns the reason to believe that the download should not be a web page, or "" if there is none.
+// objection returns the reason why a web page is probably not what the user asked for, such as a file name that implies
+// another format. It returns "" if there is no such reason.
 func objection(spec *request.Spec, response *Content) string {
 	if response.isStoredFile() && response.Listing != ListedOtherwise {
 		return ""
@@ -229,7 +231,7 @@ func isStored(r *content.Response) bool {
 	return r.Header("Last-Modified") != "" || strings.HasPrefix(r.Header("Etag"), `"`)
 }
 
-// contradicts reports whether the previous version indicates that the download should not be a web page.
+// contradicts reports whether a web page is unexpected because the previous version of the download was not one.
 func contradicts(previous *Previous, spec *request.Spec, response *Content) bool {
 	switch {
 	case isHTML(previous.Head, true):
@@ -267,9 +269,9 @@ func asksForFile(url string) bool {
 	return isNumbered || isScript || slices.ContainsFunc(fileParameters, hasParameter)
 }
 
-// declaredKind returns the kind that the Accept header indicates, or else the kind of the S3
-// object's type. An Accept header that lists HTML among other types, as a browser's does, indicates
-// nothing.
+// declaredKind returns the kind of content that the user requested with the Accept header or, failing that, with the
+// Content-Type for the destination object. An Accept header that lists HTML among other types, as browsers send, is
+// ignored.
 func declaredKind(spec *request.Spec) kind {
 	for _, types := range [][]string{mediaTypes(spec.Source.Headers, "Accept"), mediaTypes(spec.ObjectHeaders, "Content-Type")} {
 		switch {

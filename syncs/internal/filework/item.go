@@ -22,15 +22,16 @@ type Item struct {
 	failure *errcode.Error
 	// release releases the item's connections. It is nil if the item has none.
 	release func()
-	// waitsIn is the semaphore that the item holds while waiting for a disk, or nil.
+	// waitsIn is the semaphore in which the item holds a slot while it waits for local disk I/O, or nil. The semaphore
+	// limits how many files may wait at once.
 	waitsIn *semaphore.Weighted
-	// mailbox is the tree that opened the file, if its server may delete files on read, and held is the buffered
-	// content. Both may be nil.
+	// mailbox is the tree that the file was opened from, if its server may delete files once they are read. held is the
+	// file's buffered content. Both may be nil.
 	mailbox *filetree.Tree
 	held    *heldFile
 }
 
-// Connect waits until the item may use connections.
+// Connect blocks until the item is allowed to use network connections.
 func (it *Item) Connect(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil || it.release != nil {
 		return Stop(err)
@@ -57,9 +58,9 @@ func (it *Item) Disconnect() {
 	}
 }
 
-// AwaitDisk releases the connections of an item that needs only the local disk from now on. If too many files are
-// already waiting, the item keeps its connections, which limits the number of open files. With packing there are too
-// many files for that, so the item blocks until there is capacity or ctx is done.
+// AwaitDisk releases the connections of an item that has only local disk work left. If too many files are already
+// waiting for the disk, the item keeps its connections, which bounds the number of open files. That bound is too loose
+// when many tiny files share each connection, so in that case AwaitDisk blocks until there is capacity or ctx is done.
 func (it *Item) AwaitDisk(ctx context.Context) {
 	own := it.run.waiters
 	switch {

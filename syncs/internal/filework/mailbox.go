@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A mailbox is a delete-on-read server, which delivers each file only once. An item buffers such a file for later
-// attempts. While any file is stranded (deleted by the server but not yet stored), no other file is opened.
+// Some servers, called mailboxes here, delete each file once it is read. An item buffers such a file so that it can be
+// retried. While any file is stranded (deleted by the server but not yet stored), no other file is opened.
 
 // heldFile is a source file's buffered content and the response that delivered it.
 type heldFile struct {
@@ -22,7 +22,7 @@ type heldFile struct {
 	content []byte
 }
 
-// Took records that the item's file was opened on a delete-on-read server.
+// Took records that the item's file was opened on mailbox, whose server may delete files once they are read.
 func (it *Item) Took(mailbox *filetree.Tree) { it.mailbox = mailbox }
 
 // Hold buffers and closes f, and returns a file that reads from the buffer. A large file is returned unread.
@@ -52,10 +52,12 @@ func (it *Item) Held() *filetree.File {
 	return &file
 }
 
-// OtherIsStranded reports whether [Item.CheckStranded] would fail.
+// OtherIsStranded reports whether another file was deleted by the server but not yet stored, in which case
+// [Item.CheckStranded] would fail.
 func (it *Item) OtherIsStranded() bool { return it.run.stranded.other(it.path) != nil }
 
-// CheckStranded returns an error if the item's file must not be opened because another file is stranded.
+// CheckStranded returns an error if the item's file must not be opened, because another file was deleted by the server
+// and is not yet stored at the destination.
 func (it *Item) CheckStranded() error {
 	other := it.run.stranded.other(it.path)
 	if other == nil {
@@ -68,7 +70,8 @@ func (it *Item) CheckStranded() error {
 	return errcode.Errorf(errcode.StatusRetry, "file not opened because %s cannot be stored: %s", other.path, other.cause.Message)
 }
 
-// noteStranded updates the set of stranded files after an attempt. cause is nil if the attempt succeeded.
+// noteStranded records whether an attempt left the item's file deleted from the server but not stored. cause is nil if
+// the attempt succeeded.
 func (it *Item) noteStranded(ctx context.Context, cause *errcode.Error, final bool) {
 	if it.mailbox == nil {
 		return
@@ -90,20 +93,23 @@ type strandedFile struct {
 	lost bool
 }
 
-// explain returns the error that stops a run after the file is lost.
+// explain returns the error that stops the run because the server deleted f when it was read and no copy was stored. It
+// tells the user to have the file sent again.
 func (f *strandedFile) explain() *errcode.Error {
 	return errcode.Errorf(errcode.SourceMissing, "%s was not copied and is gone from the source, which may delete files once they are read, "+
 		"so no further files were opened; ask the sender to resend it after fixing this error: %s", f.path, f.cause.Message)
 }
 
-// strandedFiles is the set of a run's stranded files. It is safe for concurrent use.
+// strandedFiles tracks the files that the server has deleted but the run has not yet stored. It is safe for concurrent
+// use.
 type strandedFiles struct {
 	byPath sync.Map
-	// heldBack is set once a stranded file has prevented another file from being opened.
+	// heldBack is set once another file was left unopened because one of these files had not been stored yet. The run
+	// then fails if any of them is still missing at the end.
 	heldBack atomic.Bool
 }
 
-// other returns a stranded file other than path, preferably a lost one, or nil.
+// other returns a file in the set other than path, or nil if there is none. It prefers a file that is permanently lost.
 func (s *strandedFiles) other(path string) (found *strandedFile) {
 	for _, value := range s.byPath.Range {
 		if f, _ := value.(*strandedFile); f.path != path && (found == nil || f.lost) {

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// defaultConcurrency is the concurrency between local folders.
+// defaultConcurrency is the default number of files to process at a time when all folders are local.
 const defaultConcurrency = 32
 
 // probeName is the name of a nonexistent file, which IsOutage looks up to test whether a server responds.
@@ -24,7 +24,7 @@ const probeName = ".godwit-probe-absent"
 type Pool struct {
 	// Trees holds the locations involved. The last is the destination, if there is one.
 	Trees []*filetree.Tree
-	// Connections is the user's limit, or 0.
+	// Connections is the user's connection limit, or 0 if none was set.
 	Connections int
 	// Hosts holds the configured per-host limits. It may be nil.
 	Hosts *hostlimit.Rules
@@ -33,11 +33,13 @@ type Pool struct {
 	// LoggedIn is set once the servers accept the credentials. Until then, only one file is attempted at a time.
 	LoggedIn atomic.Bool
 
-	// packs is set by [Pool.PrepareUploads] and [Pool.PrepareDownloads].
+	// packs is true if many tiny files may share each connection. It is set by [Pool.PrepareUploads] and
+	// [Pool.PrepareDownloads].
 	packs atomic.Bool
 }
 
-// Concurrency returns the default number of files that use connections at a time. The user's limit only lowers it.
+// Concurrency returns the default number of files that may use connections at the same time. The user's connection
+// limit can lower this number but not raise it.
 func (p *Pool) Concurrency() int {
 	limit := defaultConcurrency
 	if slices.ContainsFunc(p.Trees, func(tree *filetree.Tree) bool { return tree.Scheme.OverNetwork() }) {

@@ -15,15 +15,17 @@ import (
 const (
 	// restartDelay is the base delay before a changed or corrupt file is read again.
 	restartDelay = 50 * time.Millisecond
-	// probeStreak is the number of consecutive failed files after which the servers are probed.
+	// probeStreak is the number of consecutive file failures that triggers a check of whether the servers are
+	// reachable.
 	probeStreak = 16
 )
 
-// errFilesFailed is the result of a round in which some files failed although their servers are available.
+// errFilesFailed indicates that some files failed in a pass even though their servers are available.
 var errFilesFailed = errors.New("some files failed")
 
-// rounds attempts items until all are finished. Each round retries the items that failed with a temporary error in the
-// previous round. They share one backoff delay, so many failing files take barely longer than one.
+// rounds processes items in repeated passes until all are finished. Each pass retries the items that failed with a
+// temporary error in the previous one. There is a single backoff delay per pass, so many failing files take barely
+// longer than one.
 func (r *run) rounds(ctx context.Context, items []*Item) error {
 	policy := retry.Policy{
 		Retries:   r.Retries,
@@ -97,7 +99,8 @@ func (r *run) try(ctx context.Context, it *Item) error {
 
 func stopsAll(e *errcode.Error) bool { return filetree.ConcernsAll(e) || e.RetryAfter > 0 }
 
-// startsOver reports whether err indicates that the attempt read a changed or corrupt file.
+// startsOver reports whether the file must be read again from the start, because err shows that it changed or was
+// corrupt.
 func startsOver(err error) bool {
 	e := backend.AsError(err)
 	return !IsStop(err) && !stopsAll(e) && (e.Code.Class() == errcode.Restart || e.Code == errcode.Mismatch)
@@ -108,8 +111,8 @@ func restartBackoff(failures int) time.Duration {
 	return restartDelay * time.Duration(restarts*restarts)
 }
 
-// postpone defers an item to the next round. If a server is unavailable, it returns the error instead, to avoid
-// attempting the other items in vain.
+// postpone defers an item to the next round of retries. If a server is unavailable, it returns the error instead,
+// because the remaining items would fail too.
 func (r *run) postpone(ctx context.Context, it *Item, e *errcode.Error) error {
 	suspect := r.streak.Add(1)%probeStreak == 0 || !r.pool.LoggedIn.Load()
 	if suspect && r.pool.IsOutage(ctx) {

@@ -17,11 +17,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// extraWorkers is the number of additional files that may wait for a local disk, so that many files share each flush.
+// extraWorkers is the number of additional files that may be waiting for a local disk, so that a single flush can cover
+// many files.
 const extraWorkers = 128
 
-// spareWaiters limits, across all pools, the number of files waiting for a disk beyond each run's own allowance. Each
-// waiter may hold three open files, and the open file limit is process-wide.
+// spareWaiters is a process-wide allowance for files waiting for a local disk, on top of each run's own limit. It is
+// shared because each waiting file may hold three file descriptors, and the open file limit applies to the whole
+// process.
 var spareWaiters = semaphore.NewWeighted(min(16*extraWorkers, disk.OpenFileLimit()/16))
 
 // Work specifies what to do with each file. Attempt and Done are required.
@@ -35,15 +37,16 @@ type Work struct {
 	Concurrency int
 	// Connection is called before a file uses connections, and may block.
 	Connection func(ctx context.Context) (release func(), err error)
-	// Retries is the maximum number of rounds after the first.
+	// Retries is the maximum number of times that failed files are retried.
 	Retries int
-	// Final selects temporary errors that are not retried.
+	// Final reports whether a temporary error should be treated as permanent and not retried.
 	Final func(error) bool
 	// Backoff returns the delay after the given number of failed rounds. If it is nil, files are retried immediately.
 	Backoff func(failures int) time.Duration
 	// Waiting is called before each backoff delay, with one of the failed files.
 	Waiting func(path string, err *errcode.Error)
-	// Unshared is called concurrently for small files that cannot share connections, because an SFTP server is not recognized.
+	// Unshared is called, possibly concurrently, for each small file that cannot share a connection because the SFTP
+	// server is of an unknown type.
 	Unshared func()
 }
 
@@ -52,17 +55,19 @@ type run struct {
 	Work
 	pool  *Pool
 	slots chan struct{}
-	// shares divides slots among small files.
+	// shares lets several small files share one connection slot.
 	shares shares
-	// packs is set by [Item.SourceKeepsFiles].
+	// packs is true if many tiny files may share each connection. It is set by [Item.SourceKeepsFiles].
 	packs atomic.Bool
 	// waiters limits the number of files waiting for a disk, not counting spareWaiters.
 	waiters *semaphore.Weighted
-	// addWorker is called when a worker starts waiting for a disk. It is set by each round.
+	// addWorker starts a spare worker, if one is available, to use the connection freed by a worker that is waiting for
+	// a disk. Each round sets it.
 	addWorker func()
 	// streak counts consecutive files that failed with a temporary error.
 	streak atomic.Int32
-	// stranded prevents opening more files on a delete-on-read server.
+	// stranded tracks files that the server has deleted but that are not stored yet. No more files are opened while
+	// there are any.
 	stranded strandedFiles
 	mu       sync.Mutex // serializes calls to Done
 }
@@ -89,7 +94,8 @@ func (p *Pool) Run(ctx context.Context, paths []string, work Work) error {
 	return nil
 }
 
-// ownWaiters returns how many files may always wait for a disk without a connection.
+// ownWaiters returns the number of files in this run that may wait for a local disk without holding a connection, not
+// counting the process-wide allowance.
 func (r *run) ownWaiters() int { return min(r.Concurrency, defaultConcurrency) * r.pool.sharing() }
 
 // round attempts each item once.
@@ -114,8 +120,8 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 		}
 		return err
 	}
-	// Spare workers use the connections released by workers that are waiting for a disk. They start on demand, because
-	// each grows a large stack and a round that only compares files needs none.
+	// Spare workers take over the connections of workers that are waiting for a disk. Start them only on demand,
+	// because each grows a large stack and none are needed if files are only being compared.
 	var spare atomic.Int64
 	r.addWorker = func() {
 		if int(next.Load()) < len(items) && spare.Add(-1) >= 0 {

@@ -15,11 +15,12 @@ import (
 // have no more bytes in flight than one large file.
 const filesPerConnection = 8
 
-// packing is the number of tiny files that may take one small file's share of a connection; see
+// packing is how many tiny files may take the place of one small file on a shared connection; see
 // [Item.SourceKeepsFiles].
 const packing = 8
 
-// packedOpenFiles is the minimum open file limit for packing uploads, whose sources may all be open at once.
+// packedOpenFiles is the minimum open file limit required to upload many tiny files over each connection, since their
+// source files may all be open at once.
 const packedOpenFiles = 4096
 
 // sharing returns the number of small files that share one connection.
@@ -45,14 +46,15 @@ func (p *Pool) sharing() int {
 	return shared
 }
 
-// mayPack reports whether files are copied between shared connections and a local folder.
+// mayPack reports whether many tiny files may share each connection, which requires that the other side of the copy is
+// a local folder.
 func (p *Pool) mayPack() bool {
 	return p.packs.Load() || (p.sharing() > 1 && p.Trees[len(p.Trees)-1].Local != nil)
 }
 
-// PrepareUploads lets many uploads from a local folder start at once, if the server accepts the login and supports
-// shared connections. It tests this by looking up one of the files. Copying the first file alone would take at least
-// five round trips.
+// PrepareUploads allows many uploads from a local folder to start at once, provided that the server accepts the login
+// and supports shared connections. It tests this by looking up one of the files, which is faster than the five or more
+// round trips needed to copy the first file on its own.
 func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
 	if files <= filesPerConnection || p.sharing() == 1 || p.Trees[0].Local == nil || disk.OpenFileLimit() < packedOpenFiles {
 		return
@@ -65,8 +67,9 @@ func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
 	}
 }
 
-// PrepareDownloads lets many downloads start at once if the server has a session that they can share, usually from the
-// listing, and reports whether it does. Copying the first file alone would take three round trips.
+// PrepareDownloads allows many downloads to start at once if there is an existing session that they can share, usually
+// left over from the listing. It reports whether there is one. This saves the three round trips needed to copy the
+// first file on its own.
 func (p *Pool) PrepareDownloads(files int) bool {
 	source := p.Trees[0]
 	server, ok := source.Backend.(interface{ HasSharedSession(backend.Location) bool })
@@ -82,7 +85,7 @@ func (p *Pool) PrepareDownloads(files int) bool {
 // connection proportional to their size, so that more of them share each round trip.
 func (it *Item) SourceKeepsFiles() { it.run.packs.Store(it.run.pool.mayPack()) }
 
-// weight returns a small file's share of a connection, in bytes.
+// weight returns how much of a shared connection's capacity a small file uses, in bytes.
 func (r *run) weight(size int64) int64 {
 	if r.packs.Load() || r.pool.packs.Load() {
 		return max(size, backend.SmallFile/packing)
@@ -106,12 +109,12 @@ func (r *run) noteUnshared(stated bool) {
 	}
 }
 
-// shares divides connections among small files. A connection serves files up to a fixed total weight and is then
-// released, so that large files are not starved and a lowered limit takes effect.
+// shares lets small files share connections. Each connection serves files up to a fixed total weight and is then
+// released, so that large files are not starved and a lowered connection limit takes effect.
 type shares struct {
-	// capacity is the total weight for one connection.
+	// capacity is the total weight of the files that one connection may serve.
 	capacity int64
-	// mutex is held by the file that is next.
+	// mutex is held by the file at the front of the queue for a connection.
 	mutex chan struct{}
 
 	mu sync.Mutex // guards current and its fields
@@ -121,13 +124,13 @@ type shares struct {
 
 // share is a connection shared by several small files.
 type share struct {
-	// room is the remaining capacity, as a weight, and active is the number of unfinished files.
+	// room is the connection's remaining capacity, and active is the number of files still using it.
 	room    int64
 	active  int
 	release func()
 }
 
-// join waits for a share of a connection, calling reserve if it needs a new connection.
+// join waits for room on a shared connection, calling reserve if a new connection is needed.
 func (s *shares) join(ctx context.Context, weight int64, reserve func(context.Context) (func(), error)) (leave func(), err error) {
 	select {
 	case s.mutex <- struct{}{}:
