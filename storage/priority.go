@@ -7,19 +7,19 @@ type Priority int
 
 // The priorities, from highest to lowest. The zero value is PriorityNormal.
 const (
-	// PriorityLease is for leases and the ownership record. These requests never wait for others.
+	// PriorityLease is for reading and writing leases and the ownership record. These requests are never queued behind
+	// others.
 	PriorityLease Priority = iota - 2
-	// PriorityHandover is for the requests that move a running transfer to another node. The
-	// transfer is stalled during several such requests in a row, so they skip the queue of
-	// PriorityNormal.
+	// PriorityHandover is for the requests that move a running transfer to another node. The transfer is stalled until
+	// several such requests have completed, so they are sent ahead of PriorityNormal requests.
 	PriorityHandover
 	// PriorityNormal is for requests that block a caller or a transfer, such as claiming a transfer or recording its
 	// result.
 	PriorityNormal
-	// PriorityCreate is for the first record of a transfer, so that a long list of new transfers
-	// does not delay the existing ones.
+	// PriorityCreate is for creating a transfer's initial record. It ranks below PriorityNormal, so that submitting
+	// many new transfers does not delay existing ones.
 	PriorityCreate
-	// PriorityProgress is for the progress of running transfers.
+	// PriorityProgress is for saving the progress of running transfers.
 	PriorityProgress
 	// PriorityBackground is for requests that block nothing, such as reading the records of finished jobs.
 	PriorityBackground
@@ -35,7 +35,7 @@ func WithPriority(ctx context.Context, p Priority) context.Context {
 	return context.WithValue(ctx, priorityKey{}, p)
 }
 
-// PriorityOf returns the priority of ctx, PriorityNormal if none was set.
+// PriorityOf returns the priority of ctx, or PriorityNormal if none was set.
 func PriorityOf(ctx context.Context) Priority {
 	p, _ := ctx.Value(priorityKey{}).(Priority)
 	return p

@@ -10,14 +10,14 @@ type Version string
 // underneath an S3 gateway. Only Delete accepts it.
 const Unversioned Version = "unversioned"
 
-// Record is a stored body, with the version that a caller must pass to replace it.
+// Record is a value in the store, along with the version that a caller must pass to replace it.
 type Record struct {
 	Key     string
 	Body    []byte
 	Version Version
 }
 
-// Listed is a key in a listing. Version is empty if the store lists no versions.
+// Listed is an entry in a key listing. Version is empty if the store does not report versions in listings.
 type Listed struct {
 	Key     string
 	Version Version
@@ -56,7 +56,7 @@ type RecordStore interface {
 	// byte order. Fewer than limit keys means the end was reached. The listing
 	// may lag behind writes; correctness never depends on it.
 	List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error)
-	// ListVersions is List with the version of each record.
+	// ListVersions is like List, but also returns the version of each record.
 	ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]Listed, error)
 	// Delete removes the key if its current version equals old. Deleting an absent key succeeds.
 	// Some stores ignore the condition, so callers delete only keys that are never written again.

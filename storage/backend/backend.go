@@ -20,11 +20,12 @@ import (
 // Location is a source or destination, with the settings a node needs to access it. Its URL is canonical.
 type Location struct {
 	place.End
-	// Site is the saved object store endpoint to connect to. If it is empty, the configured endpoint is used.
+	// Site is the object store endpoint that was recorded in the job, so that the job keeps using the same server. If
+	// it is empty, the currently configured endpoint is used.
 	Site string
 	// Admitted is true if the URL has already passed the access check.
 	Admitted bool
-	// Side indicates whether this is the source or the destination when both are on the same host.
+	// Side distinguishes the source from the destination when both are on the same host.
 	Side hostgate.Side
 	// MaxBanWait is the maximum time to wait if the server has temporarily blocked this client; see [hostgate.Call].
 	MaxBanWait time.Duration
@@ -35,8 +36,9 @@ type Location struct {
 // LocationOf returns the Location for the source or destination of a request that has passed the access check.
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), MaxBanWait: maxBanWaitOf(spec, end)}
-	// In a transfer between a bucket and another server, the proxy is meant for that server and may be unable to reach a bucket on
-	// the local network. S3 then uses the proxy only if the user asked for it.
+	// When transferring between a bucket and another server, the configured proxy is meant for the other server and may
+	// be unable to reach a bucket on the local network. In that case, use the proxy for S3 only if the user asked for
+	// it.
 	if server := spec.Server(); end.Scheme().S3 && (!server.Scheme().HasHost() || server.Network.ProxyS3) {
 		at.Network = server.Network
 	}
@@ -179,14 +181,14 @@ type ListOptions struct {
 	// Temporary, if not nil, is called for each of godwit's own temporary files, which are not listed. Like Skip, it may be
 	// called from another goroutine.
 	Temporary func(path string)
-	// Probes makes the listing include the temporary files that are created to test a server's features.
+	// Probes causes the listing to include the temporary files that godwit creates to test a server's capabilities.
 	Probes bool
 	// Concurrency, if nonzero, limits how many folders or key ranges a recursive listing reads in parallel.
 	Concurrency int
 	// SplitPoints, if not nil, suggests where to split a large bucket into key ranges. It affects only performance.
 	SplitPoints SplitPoints
-	// Retry is the retry policy for each page of a bucket listing, so that one failed request does not restart the whole listing. It
-	// is passed *errcode.Error values.
+	// Retry is the retry policy for fetching each page of a bucket listing, so that a single failed request does not
+	// restart the whole listing. The errors passed to it are of type *errcode.Error.
 	Retry retry.Policy
 	// SortFirst buffers and sorts a whole S3 listing before yielding entries, for servers that do not sort.
 	SortFirst bool
@@ -196,7 +198,8 @@ type ListOptions struct {
 	FollowLinks, FollowOutside bool
 	// Unfollowed, if not nil, reports whether a symlink must not be followed. It may be called concurrently.
 	Unfollowed func(path string) bool
-	// Avoided is a resolved folder path, or "". Symlinks into this folder or to one of its parents are not followed.
+	// Avoided is the resolved path of a folder, or "". Symlinks that point into that folder, or to one of its parents,
+	// are not followed.
 	Avoided string
 }
 
@@ -220,7 +223,8 @@ type Lister interface {
 
 // BucketLister is an object store Backend that can list an account's buckets.
 type BucketLister interface {
-	// ListBuckets returns the buckets as folders, in no particular order. The URL in at contains only a scheme.
+	// ListBuckets returns the buckets as folder entries, in no particular order. The location's URL contains only a
+	// scheme.
 	ListBuckets(ctx context.Context, at Location) ([]Info, error)
 }
 
@@ -251,8 +255,9 @@ type Renamer interface {
 	Rename(ctx context.Context, from, to Location) error
 }
 
-// IsAside reports whether at is the temporary name given to a file that is about to be removed. No other writer uses that name,
-// so a [Renamer] needs to guard only the old name against concurrent changes.
+// IsAside reports whether at names a file that has been set aside, that is, given a temporary name just before it is
+// removed. No other writer uses such names, so a [Renamer] need not guard against replacing another file there, and
+// only has to protect the original name against concurrent changes.
 func IsAside(at Location) bool { return strings.HasSuffix(at.Path(), place.AsideSuffix) }
 
 // Guarded is a Backend that can check in advance whether an operation is allowed.
@@ -303,8 +308,8 @@ type TimeSetter interface {
 
 // ClockReader is a Backend that measures clock skew for servers whose responses carry no timestamp.
 type ClockReader interface {
-	// ClockOffset returns how far the server's file timestamps are ahead of the local clock. It may write a
-	// temporary file next to at; known is false if the server does not allow that.
+	// ClockOffset returns how far the server's file timestamps are ahead of the local clock. It may write a temporary
+	// file next to the given location. If the server does not allow that, known is false.
 	ClockOffset(ctx context.Context, at Location) (offset time.Duration, known bool, err error)
 }
 

@@ -20,8 +20,8 @@ type BufferPool struct {
 	sem             *semaphore.Weighted
 
 	mu sync.Mutex
-	// inUse and idle are the bytes in use and those kept for reuse, guarded
-	// by mu; inUse+idle <= budget.
+	// inUse and idle are the number of bytes in use and kept for reuse, respectively. Both are guarded by mu, and
+	// inUse+idle <= budget.
 	inUse, idle int64
 	// free holds the idle buffers by their capacity, guarded by mu.
 	free map[int][][]byte
@@ -58,7 +58,8 @@ func (p *BufferPool) SetOverhead(size func() int64) {
 	p.overhead = size
 }
 
-// SetReserve keeps size bytes of the budget unused, as SetOverhead does, and drops idle buffers if necessary.
+// SetReserve sets aside size bytes of the budget for memory that is used outside the pool, and drops idle buffers if
+// necessary. It is like SetOverhead with a fixed amount.
 func (p *BufferPool) SetReserve(size int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -136,7 +137,8 @@ func (p *BufferPool) Put(buf []byte) {
 	p.release(min(int64(size), p.budget))
 }
 
-// minOutgrown is the minimum size in bytes at which idle buffers are dropped when a buffer twice as large is allocated.
+// minOutgrown is the size in bytes from which idle buffers are freed early. When a stream's part size doubles, it no
+// longer needs its previous buffers, so those of at least this size are dropped.
 const minOutgrown = 16 << 20
 
 // take adds size to the bytes in use and returns an idle buffer of that size. If there is none, it
@@ -149,7 +151,8 @@ func (p *BufferPool) take(size int) []byte {
 		p.idle -= int64(size)
 		return p.pop(size)
 	}
-	// A stream's part size keeps doubling, so the smaller buffers would otherwise sit idle until the stream finishes.
+	// Drop idle buffers of half this size. A stream's part size keeps doubling, so they would otherwise go unused until
+	// the stream finishes.
 	for size >= minOutgrown*2 && len(p.free[size/2]) > 0 {
 		p.pop(size / 2)
 		p.idle -= int64(size / 2)
@@ -182,10 +185,10 @@ func (p *BufferPool) pop(class int) []byte {
 	return buf
 }
 
-// BufferSize returns the capacity of a buffer for n bytes. Similar sizes share buffers: the capacities
-// are powers of two up to 64 KiB, multiples of 64 KiB up to 1 MiB, multiples of 1 MiB up to 16 MiB, and
-// multiples of 8 MiB above that. A budget holds few of the largest buffers, so with finer steps most of
-// them would be dropped after one use.
+// BufferSize returns the capacity of a buffer for n bytes. Sizes are rounded up so that buffers can be reused: to a
+// power of two up to 64 KiB, a multiple of 64 KiB up to 1 MiB, a multiple of 1 MiB up to 16 MiB, and a multiple of 8
+// MiB above that. Only a few large buffers fit in the memory budget, so with finer size classes most of them would be
+// dropped after a single use.
 func BufferSize(n int) int {
 	const small, large, huge = 64 << 10, 1 << 20, 8 << 20
 	switch {

@@ -43,8 +43,8 @@ var ErrNotPermitted = errors.New("operation not permitted with these credentials
 // clock is wrong.
 var ErrLapsed = errors.New("credentials expired")
 
-// ErrMaybeLapsed is a cause of storage.ErrDenied. It is used instead of [ErrLapsed] if the error could also mean that
-// the credentials are wrong, and this process has never used them successfully.
+// ErrMaybeLapsed is a cause of storage.ErrDenied. It is used instead of [ErrLapsed] when the credentials may be either
+// expired or wrong, because the error is ambiguous and this process has never used them successfully.
 var ErrMaybeLapsed = errors.New("credentials are invalid or expired")
 
 // Causes of storage.ErrDenied that are specific to one object and independent of the credentials.

@@ -17,9 +17,9 @@ type Disk struct {
 	Code errcode.Code
 }
 
-// Check is the only place that decides whether a disk is missing. It fails if nothing is mounted at the mount point, or
-// if the mounted disk is known to be a different one. On errors such as EIO it assumes that the disk is mounted, so
-// that the job itself reports the error.
+// Check returns an error if nothing is mounted at the mount point, or if a different disk is known to be mounted there.
+// No other code decides whether a disk is missing. On errors such as EIO, Check assumes that the disk is mounted and
+// leaves it to the job to report the error.
 func (d Disk) Check() *errcode.Error {
 	if d.MountPoint == "" {
 		return nil

@@ -7,8 +7,9 @@ import (
 
 type dotFilesKey struct{}
 
-// WatchDotFiles returns a context that makes listings call hidden if the server is known to omit dotfiles. The function
-// is called at most once, before the listing finishes, and possibly from another goroutine.
+// WatchDotFiles lets a caller find out that a listing is incomplete because the server is known to omit dotfiles. A
+// listing that uses the returned context calls hidden in that case: at most once, before it finishes, and possibly from
+// another goroutine.
 func WatchDotFiles(ctx context.Context, hidden func()) context.Context {
 	return context.WithValue(ctx, dotFilesKey{}, sync.OnceFunc(hidden))
 }

@@ -95,8 +95,8 @@ func StoreError(err error) *errcode.Error {
 	return e
 }
 
-// keepsCode reports whether cause's error code is more specific than the storage error kind and should be preserved.
-// Such causes come from remotes, accounts, egress rules, disks or TLS.
+// keepsCode reports whether a storage error should be reported with the error code of its cause, because that is more
+// specific than the code for its kind. Such causes come from remotes, accounts, egress rules, disks or TLS.
 func keepsCode(kind storage.Kind, cause *errcode.Error) bool {
 	switch cause.Code {
 	case errcode.DestUnmounted, errcode.SourceUnmounted, errcode.TLSVerify, errcode.TLSHandshake:
@@ -113,8 +113,8 @@ func Convert(err *error) {
 	}
 }
 
-// IsPathTaken reports whether e was caused by [ErrPathTaken]. It checks the reason, which, unlike the cause, is
-// persisted with a failed transfer.
+// IsPathTaken reports whether e was caused by [ErrPathTaken]. It checks e.Reason, because the wrapped error is lost
+// when a failed transfer is persisted.
 func IsPathTaken(e *errcode.Error) bool { return e.Reason == errcode.PathTaken }
 
 // storeMessage formats a storage error for users. It omits the internal operation name and, for system errors, the
@@ -146,7 +146,7 @@ var ErrNoKeys = errors.New("listing is empty")
 // ErrFolder is the cause of the errors that [IsFolder] returns.
 var ErrFolder = errors.New("is a folder")
 
-// IsFolder returns the error for reading a folder as a file.
+// IsFolder returns the error reported for an attempt to read a folder as a file.
 func IsFolder() *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Status,

@@ -28,12 +28,12 @@ type FileSystem interface {
 	// PutLink creates a symlink. Unless replace is set, it fails with dest.exists if a file or a different symlink
 	// already has that name.
 	PutLink(ctx context.Context, at Location, target, token string, replace bool) error
-	// LinkTo creates a hard link to a file or symlink, replacing any existing entry. The destination, to, is accessed
-	// through other. Both paths must be on the same file system. It returns ErrUnsupported if hard links are not
-	// supported.
+	// LinkTo creates a hard link to a file or symlink, replacing any existing entry. The destination is accessed
+	// through the other FileSystem, but both paths must be on the same underlying file system. It returns
+	// ErrUnsupported if hard links are not supported.
 	LinkTo(ctx context.Context, at Location, other FileSystem, to Location, token string) error
-	// MoveTo is like Rename, but accesses the destination through other and creates its parent folders. Both paths must
-	// be on the same file system.
+	// MoveTo is like Rename, but accesses the destination through the other FileSystem and creates any missing parent
+	// folders. Both paths must be on the same underlying file system.
 	MoveTo(ctx context.Context, at Location, other FileSystem, to Location) error
 	// DiscardPut removes the partial file left by an interrupted Put.
 	DiscardPut(ctx context.Context, at Location, token string) error
@@ -43,7 +43,7 @@ type FileSystem interface {
 	Chtimes(ctx context.Context, at Location, modified time.Time) error
 	// MakeFolder creates a file's missing parent folders and makes them durable.
 	MakeFolder(ctx context.Context, at Location) error
-	// SyncFolder syncs the parent folder of at, making its directory entry durable.
+	// SyncFolder syncs the parent folder of the given location, making the location's directory entry durable.
 	SyncFolder(ctx context.Context, at Location) error
 	// CreateFolder creates a folder with the given mode, limited by the umask, unless the name already exists. Missing
 	// parents get the default mode. The folder becomes durable when the first file is published in or below it, or when

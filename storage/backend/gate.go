@@ -22,7 +22,7 @@ type gateAccess struct {
 	user       hostgate.Login
 	side       hostgate.Side
 	maxBanWait time.Duration
-	// limits are the job's own host limits.
+	// limits holds the per-host limits that were set for this job.
 	limits hostlimit.Limits
 }
 
@@ -40,8 +40,9 @@ func (r *Resolver) gateAccess(at Location) gateAccess {
 	}
 }
 
-// tokenKey returns a short hash of the credentials in headers, so that pausing requests for one token does not block
-// other tokens. The key is shared with other nodes, so it is deliberately too short to identify a secret.
+// tokenKey returns a short hash of the credentials in headers, so that rate limiting of one token does not block
+// requests with other tokens. The hash is shared with other nodes, so it is deliberately too short to identify the
+// secret.
 func tokenKey(headers []place.Header) string {
 	var values []byte
 	for _, h := range headers {
@@ -64,7 +65,8 @@ func maxBanWaitOf(spec *request.Spec, end place.End) time.Duration {
 	return hostlimit.MaxBanWait(spec.Retries)
 }
 
-// sideOf distinguishes the source from the destination when both are on the same host.
+// sideOf reports whether end is the source or the destination of a transfer within one host, so that the host limiter
+// can tell their requests apart. It returns hostgate.Single if the transfer involves different hosts.
 func sideOf(spec *request.Spec, end place.End) hostgate.Side {
 	switch {
 	case end.Host() == "", hostlimit.KeyOf(spec.Source.Place) != hostlimit.KeyOf(spec.Destination.Place):

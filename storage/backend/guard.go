@@ -15,7 +15,7 @@ type Guard struct {
 	// lease may be nil.
 	lease   Lease
 	remotes Remotes
-	// account is nil unless it names a remote.
+	// account is set only if the location's account refers to a named remote.
 	account *place.Account
 	// personal is true if the remotes were configured by the requesting user.
 	personal bool
@@ -32,11 +32,13 @@ type Access int
 const (
 	// Read access has no side effects.
 	Read Access = 0
-	// Stage writes temporary data, such as the parts of an upload. It is not allowed on read-only remotes.
+	// Stage access allows writing temporary data, such as the parts of an upload. It is not allowed on read-only
+	// remotes.
 	Stage Access = 1
-	// CleanUp removes temporary data. It requires a valid lease, but is allowed on read-only remotes.
+	// CleanUp access allows removing temporary data. It requires a valid lease, but is allowed on read-only remotes.
 	CleanUp Access = 2
-	// Change creates, replaces or removes a file. It requires a valid lease and is not allowed on read-only remotes.
+	// Change access allows creating, replacing or removing a file. It requires a valid lease and is not allowed on
+	// read-only remotes.
 	Change = Stage | CleanUp
 )
 

@@ -14,7 +14,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// This file guards calls to backends that take their credentials from each call's headers and network settings.
+// This file adds access checks and credentials to calls for backends that read their credentials from each call's
+// headers and network settings.
 
 // login adds r's credentials to the given headers and network settings. r may be nil.
 func (g Guard) login(r *remote.Remote, headers []place.Header, n place.Network) ([]place.Header, place.Network) {
@@ -29,11 +30,13 @@ func (g Guard) login(r *remote.Remote, headers []place.Header, n place.Network) 
 	return r.Apply(headers, n)
 }
 
-// dropsRouting reports whether the caller's routing settings are ignored in favor of the remote's.
+// dropsRouting reports whether the caller's network settings, such as a proxy, must be ignored in favor of those of
+// remote r. They are ignored if the remote has credentials and does not belong to the caller, who could otherwise
+// capture them.
 func (g Guard) dropsRouting(r *remote.Remote) bool { return r != nil && r.HasLogin() && !g.personal }
 
-// adviseOfHostKey replaces an unknown host key error if the key can be accepted only in the remote's configuration.
-// Otherwise it returns nil. The original error suggests --host-key, which would be ignored.
+// adviseOfHostKey rewrites an unknown host key error to suggest updating the remote's configuration, when the
+// --host-key flag that the original error suggests would be ignored. It returns nil in all other cases.
 func (g Guard) adviseOfHostKey(r *remote.Remote, err error) *errcode.Error {
 	unknown, ok := errors.AsType[*UnknownHostError](err)
 	if !ok || !g.dropsRouting(r) {
@@ -48,7 +51,8 @@ func (g Guard) adviseOfHostKey(r *remote.Remote, err error) *errcode.Error {
 	return &e
 }
 
-// renewed reports whether the server rejected credentials that have since been updated in the remote.
+// renewed reports whether err is an authentication failure and the remote's credentials have changed since the failed
+// call, so that a retry may succeed.
 func (g Guard) renewed(ctx context.Context, used *remote.Remote, err error) bool {
 	e, ok := errors.AsType[*errcode.Error](err)
 	if used == nil || !ok {
@@ -96,7 +100,7 @@ func (g Guard) RealPath(ctx context.Context, at Location, resolve func(context.C
 	return call(ctx, g, Read, at, resolve)
 }
 
-// Open guards [Opener.Open]. A method other than GET and HEAD counts as writing.
+// Open wraps [Opener.Open] with an access check. Any method other than GET or HEAD counts as a write.
 func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response, error) {
 	use := Stage
 	if req.Method == "" || req.Method == http.MethodGet || req.Method == http.MethodHead {
@@ -113,7 +117,8 @@ func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response,
 	})
 }
 
-// List guards [Lister.List]. If it retries with updated credentials, the listing resumes after the last entry.
+// List wraps [Lister.List] with an access check. If it retries with updated credentials, the listing resumes after the
+// last entry.
 func (g Guard) List(ctx context.Context, dir Location, opts ListOptions, list func(context.Context, Location, ListOptions) iter.Seq2[Info, error]) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
 		opts := opts
@@ -135,7 +140,7 @@ func (g Guard) List(ctx context.Context, dir Location, opts ListOptions, list fu
 	}
 }
 
-// Remove guards [Remover.Remove] and [FolderRemover.RemoveFolder].
+// Remove wraps [Remover.Remove] or [FolderRemover.RemoveFolder] with an access check.
 func (g Guard) Remove(ctx context.Context, at Location, remove func(context.Context, Location) error) error {
 	_, err := call(ctx, g, Change, at, func(ctx context.Context, at Location) (struct{}, error) {
 		return struct{}{}, remove(ctx, at)
@@ -143,7 +148,7 @@ func (g Guard) Remove(ctx context.Context, at Location, remove func(context.Cont
 	return err
 }
 
-// Rename guards [Renamer.Rename]. The credentials of from are used for both locations.
+// Rename wraps [Renamer.Rename] with an access check. The source's credentials are used for both locations.
 func (g Guard) Rename(ctx context.Context, from, to Location, rename func(ctx context.Context, from, to Location) error) error {
 	if _, err := g.Permit(ctx, Stage, to.URL()); err != nil {
 		return err
@@ -179,8 +184,9 @@ func (g Guard) SetMode(ctx context.Context, at Location, set func(context.Contex
 	return g.CreateFolders(ctx, at, set) // requires the same access
 }
 
-// step runs one upload operation on a copy of u. It does not retry, because the session may have advanced. If the
-// credentials were rejected and have since been updated, it returns a temporary failure.
+// step calls do for one operation of an upload, after checking access and adding the remote's credentials to a copy of
+// u. It does not retry, because a failed operation may still have changed the upload session. If the credentials were
+// rejected and have since been updated, it returns a temporary failure so that the caller retries.
 func step[T any](ctx context.Context, g Guard, use Access, u *upload.Upload, do func(context.Context, *upload.Upload) (T, *upload.Failure)) (T, *upload.Failure) {
 	permitted, r, e := g.permit(ctx, use, u.URL)
 	if e != nil {
@@ -218,8 +224,8 @@ func (g Guard) FindSession(ctx context.Context, u *upload.Upload, find func(cont
 	return step(ctx, g, Stage, u, find)
 }
 
-// Send guards [StreamWriter.Send]. Servers provide no fencing against a stale owner, so the lease is rechecked whenever
-// the content is opened for a request.
+// Send wraps [StreamWriter.Send] with an access check. The server cannot reject writes from a node that has lost its
+// lease, so the lease is rechecked each time the content is opened for a request.
 func (g Guard) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress, send func(context.Context, *upload.Upload, int64, upload.Progress) (*upload.Answer, *upload.Failure)) (*upload.Answer, *upload.Failure) {
 	return step(ctx, g, Change, u, func(permitted context.Context, own *upload.Upload) (*upload.Answer, *upload.Failure) {
 		if g.lease != nil {

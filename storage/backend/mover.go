@@ -6,16 +6,16 @@ import "context"
 // which end in a slash.
 type Mover interface {
 	Renamer
-	// Replace is like Rename, but overwrites the destination file, which is accessed through other. The caller must
-	// ensure that both paths are files, and not two names for the same file.
+	// Replace is like Rename, but overwrites the destination file, which is accessed through the other Backend. The
+	// caller must ensure that the two paths refer to distinct files and not to folders.
 	Replace(ctx context.Context, from Location, other Backend, to Location) error
 }
 
 // FolderCloner is a Backend whose folders have owners and modes.
 type FolderCloner interface {
-	// CloneFolder creates an empty folder at the given location, unless the name already exists. It copies as many
-	// attributes from the model folder in the same store as the user is permitted to set, and gives the user full
-	// access. Missing parents get default attributes.
+	// CloneFolder creates an empty folder at the given location, unless the name already exists. It copies the
+	// attributes of model, a folder in the same store, as far as the user is permitted to set them, and gives the user
+	// full access. Missing parents get default attributes.
 	CloneFolder(ctx context.Context, model, at Location) error
 }
 

@@ -21,7 +21,7 @@ type Multipart struct {
 	At    Location
 	// Options describe the file. Size may be UnknownSize, and CRC64 is computed from the parts.
 	Options CompleteOptions
-	// Retry is the same as in BeginOptions.
+	// Retry has the same meaning as [BeginOptions.Retry].
 	Retry bool
 	// PartSize, if nonzero, overrides the store's preferred part size in bytes.
 	PartSize int64
@@ -29,8 +29,8 @@ type Multipart struct {
 	Abort func(context.Context, Upload)
 }
 
-// StorePartFunc stores a part with the planned number, offset and size. Returning a shorter part signals the end of the
-// file.
+// StorePartFunc stores a part with the given number, offset and size. It signals the end of the file by returning a
+// shorter part.
 type StorePartFunc func(up Upload, planned Part) (Part, error)
 
 // PublishFrom uploads and publishes the content of r. Errors from r are returned unchanged.

@@ -123,8 +123,9 @@ type CompleteOptions struct {
 	Replace bool
 	// ReplaceETag, if set, makes the write fail with ErrMismatch unless the existing object has this ETag. Local files ignore it.
 	ReplaceETag string
-	// TrustServer means the caller has checked that the file does not exist, so the store may rely on a conditional write alone. For
-	// local files, it makes Put return ErrExists even if the file was written by an earlier attempt.
+	// TrustServer lets the store skip its own existence check and rely on a conditional write alone, because the caller
+	// has already checked that the file does not exist. For local files, Put then returns ErrExists even if the file
+	// was written by an earlier attempt.
 	TrustServer bool
 	// OnlyCondition disables the client-side existence check. It is used to test whether a server supports conditional writes.
 	OnlyCondition bool
@@ -196,8 +197,8 @@ type PartWriter interface {
 	// is false, ErrNoUpload if the upload no longer exists and no object has opts.Token, and ErrPartLost if a part is missing or
 	// corrupt.
 	Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (Info, error)
-	// Put writes a whole object in a single request. It returns ErrExists as Complete does. If content
-	// is nil, Put writes nothing and returns ErrNoUpload unless an earlier call succeeded.
+	// Put writes a whole object in a single request. It returns ErrExists as Complete does. If content is nil, Put only
+	// checks whether an earlier call has already written the object, and returns ErrNoUpload if not.
 	Put(ctx context.Context, at Location, content []byte, opts CompleteOptions) (Info, error)
 	// Abort removes the upload and its parts. It returns nil if the upload no longer exists or was
 	// already completed.
@@ -222,8 +223,9 @@ type Discarder interface {
 
 // LeftoverFinder is a [PartWriter] that can find the partial files of other uploads.
 type LeftoverFinder interface {
-	// Leftovers returns the partial files for at that were last written before the given time and that no process is
-	// known to have open for writing. It examines about maxNames folder entries, and skips any it cannot read.
+	// Leftovers returns the partial files for the given location that were last written before the given time and are
+	// not known to be open for writing. It examines at most about maxNames folder entries, and skips any that it cannot
+	// read.
 	Leftovers(ctx context.Context, at Location, before time.Time, maxNames int64) []Pending
 }
 

@@ -14,7 +14,7 @@ type Pending struct {
 	Names []string
 	// Changed is the time of the last change, by the store's clock.
 	Changed time.Time
-	// Size is the number of bytes stored, as far as the store reports it.
+	// Size is the number of bytes uploaded so far, if the store reports it.
 	Size int64
 }
 
@@ -34,11 +34,11 @@ type PendingLister interface {
 	PartWriter
 	// Clock returns the store's current time.
 	Clock(ctx context.Context, place string) (time.Time, error)
-	// ListPending calls visit for each unfinished upload under place.
+	// ListPending calls visit for each unfinished upload in the given folder or its subfolders.
 	ListPending(ctx context.Context, place string, visit func(Pending) error) error
 	// LastModified returns when an upload or one of its parts was last changed. It returns
 	// ErrNoUpload if the upload is gone.
 	LastModified(ctx context.Context, up Upload) (time.Time, error)
-	// ListPublished calls visit for each object directly in place.
+	// ListPublished calls visit for each object in the given folder, excluding subfolders.
 	ListPublished(ctx context.Context, place string, visit func(Published) error) error
 }

@@ -16,14 +16,14 @@ import (
 
 // Request is a request for a byte range of a source.
 type Request struct {
-	// URL is canonical (see place.NormalizeURL). It may carry a secret query.
+	// URL is in canonical form (see place.NormalizeURL). Its query string may contain secrets.
 	URL string
 	// Method is GET unless the user chose a different method.
 	Method string
-	// Headers are the user's headers. Host and the headers that may hold credentials are sent only
-	// to the exact origin of Home.
+	// Headers holds the user-supplied headers. The Host header and any headers that may contain credentials are sent
+	// only to the same origin as the Home URL.
 	Headers []place.Header
-	// Home is the URL that the user provided the headers for. If it is empty, URL is used.
+	// Home is the URL that Headers were originally specified for. If it is empty, URL is used.
 	Home string
 	// Network holds the settings for connecting to the server.
 	Network place.Network
@@ -61,14 +61,15 @@ type Request struct {
 	// AcceptUnconfirmed accepts content whose completeness cannot be determined, and sets Response.Warning. Otherwise
 	// reading such a body fails at the end.
 	AcceptUnconfirmed bool
-	// KeptEncoding is the content coding that the copy should be stored in, [content.AnyEncoding], or "". A web
-	// server's response with any other compression is decoded or rejected, unless the file is an archive.
+	// KeptEncoding is a Content-Encoding that is left as is instead of being decoded. It may be [content.AnyEncoding]
+	// for all encodings, or "" for none. An HTTP response with any other compression is decompressed or rejected,
+	// unless the file is itself an archive.
 	KeptEncoding string
 	// KnownSize, if positive, is the file's size in bytes according to a listing, an existing copy or the user. A
 	// compressed response of exactly that size is taken to be the file as stored, and is not decoded.
 	KnownSize int64
-	// Listed indicates that the file came from a folder listing, so other evidence of its stored size is also
-	// considered.
+	// Listed indicates that the file came from a folder listing. Index pages may round sizes, so the size in the
+	// server's ETag is then also used to tell whether the file is stored compressed; see KnownSize.
 	Listed bool
 }
 
@@ -80,7 +81,7 @@ func (r *Request) Location() Location {
 // DescribesOnly reports whether the request is for metadata only.
 func (r *Request) DescribesOnly() bool { return r.Method == http.MethodHead || r.Length == 0 }
 
-// Retried returns a context whose requests may retry credentials that were rejected at or before the given time.
+// Retried returns a context that allows requests to resend credentials that were rejected at or before the given time.
 // Normally, backends remember rejected credentials for a while and do not send them again.
 func Retried(ctx context.Context, refused time.Time) context.Context {
 	return network.Retried(ctx, refused)
@@ -102,24 +103,24 @@ type Response struct {
 	Length int64
 	// Ranges reports whether the server serves ranges of this content.
 	Ranges bool
-	// Stored reports whether the body comes from this node's own storage rather than from the server. A body that reads
-	// from both updates the field on each read.
+	// Stored reports whether the body is read from this node's own storage rather than from the server. If the body
+	// switches between the two, the field is updated on each read.
 	Stored bool
 	// Decoded reports whether the body is decompressed as it is read, in which case its size is unknown.
 	Decoded bool
-	// Exact reports whether the body is certain to begin at Offset. Some servers only claim that it
-	// does.
+	// Exact reports whether the body is guaranteed to begin at Offset. Some servers report the requested offset but
+	// send different data.
 	Exact bool
 	// OpenOnce reports whether the server may deliver the file only once, so that reopening it could lose it. The
 	// caller should read everything it needs from this response.
 	OpenOnce bool
-	// Checksum is the digest of the whole content that came with the response, or the zero value.
+	// Checksum is the whole-file digest included in the response, or the zero value.
 	Checksum content.Checksum
 	// ModTime is the Last-Modified date, or zero.
 	ModTime     time.Time
 	ContentType string
-	// NextLink is the target of a Link header with the relation "next", or "". It may be relative, and
-	// may carry a secret query.
+	// NextLink is the target of a Link header with rel="next", or "". It may be relative, and its query string may
+	// contain secrets.
 	NextLink string
 	// Attributes holds the metadata that the store or file server keeps with the file; see [Response.Metadata].
 	Attributes content.Metadata

@@ -21,21 +21,21 @@ type Driver func(at Location, guard Guard) (Backend, error)
 type Resolver struct {
 	// Rules returns an error for a URL that users are not allowed to access. If Rules is nil, all URLs are allowed.
 	Rules func(url string) *errcode.Error
-	// Reaches, if not nil, returns an error if a location would refer to something different in this process than it
-	// does for the requester.
+	// Reaches, if not nil, returns an error if this process would resolve a location differently than the client that
+	// requested it.
 	Reaches func(place.Place) error
-	// Hidden returns a function that reports whether a path below a folder belongs to the node
-	// itself, such as the node's state. Hidden may be nil, and may return nil.
+	// Hidden returns a predicate that reports whether a path under the given folder is one of the node's own files,
+	// such as its state. Both Hidden and its result may be nil.
 	Hidden func(folderURL string) func(path string) bool
 	// NeedsLink reports whether a local path is a symlink through which the node accesses its own files. Such a symlink
 	// can be read, but must not be removed. NeedsLink may be nil.
 	NeedsLink func(path string) bool
-	// Remotes may be nil if there are none.
+	// Remotes looks up configured remotes. It may be nil if there are none.
 	Remotes Remotes
 	// Personal indicates that the remotes belong to the requesting user, so the request's network settings may be used
 	// together with the remotes' secrets.
 	Personal bool
-	// Endpoints maps each scheme that has a provider to its currently configured endpoint.
+	// Endpoints maps the URL scheme of each cloud storage provider to the endpoint that is currently configured for it.
 	Endpoints map[string]string
 	// Gates, if not nil, holds the host limiters for all requests. The requests are attributed to Namespace.
 	Gates     *hostgate.Gates
@@ -46,7 +46,7 @@ type Resolver struct {
 	closers []func()
 }
 
-// Register sets the driver for URL schemes.
+// Register sets the driver for the given URL schemes.
 func (r *Resolver) Register(d Driver, schemes ...string) {
 	if r.drivers == nil {
 		r.drivers = map[string]Driver{}
@@ -70,7 +70,7 @@ func (r *Resolver) RegisterClient(c Client, schemes ...string) {
 	r.closers = append(r.closers, c.Close)
 }
 
-// WithLease returns a copy of the resolver whose backends change files only while lease permits it.
+// WithLease returns a copy of the resolver whose backends check lease before modifying any file.
 func (r *Resolver) WithLease(lease Lease) *Resolver {
 	fenced := *r
 	fenced.lease = lease
@@ -105,7 +105,7 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	return driver(at, guard)
 }
 
-// SiteLines returns the provider endpoints to record in a new job's Site field.
+// SiteLines returns the cloud provider endpoints that a new job uses, formatted for storing in its Site field.
 func (r *Resolver) SiteLines(spec *request.Spec) string {
 	var lines []string
 	for _, p := range spec.DefaultPlaces() {

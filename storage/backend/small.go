@@ -2,13 +2,13 @@ package backend
 
 import "context"
 
-// SmallFile is the maximum size in bytes of a file for [WithSmallFile].
+// SmallFile is the maximum size in bytes of a file that [WithSmallFile] treats as small.
 const SmallFile = 256 << 10
 
 type smallFileKey struct{}
 
-// WithSmallFile returns a context for transferring one of many small files, whose requests may share a connection with
-// those for other files. The size comes from a listing. It is only a hint and does not affect correctness.
+// WithSmallFile returns a context for transferring one of many small files, which allows its requests to share a
+// connection with other files. The size, which comes from a listing, is only a hint and does not affect correctness.
 func WithSmallFile(ctx context.Context, size int64) context.Context {
 	return context.WithValue(ctx, smallFileKey{}, size)
 }
@@ -21,13 +21,14 @@ func SmallFileSize(ctx context.Context) (size int64, ok bool) {
 
 type unsharedKey struct{}
 
-// OnUnshared returns a context in which [NoteUnshared] calls note, possibly from several goroutines.
+// OnUnshared returns a context carrying a callback for [NoteUnshared]. The callback may be called from multiple
+// goroutines.
 func OnUnshared(ctx context.Context, note func(stated bool)) context.Context {
 	return context.WithValue(ctx, unsharedKey{}, note)
 }
 
-// NoteUnshared reports that small files cannot share a connection, because the server may delete files on read. stated
-// is true if the user configured the server as such.
+// NoteUnshared notifies the callback in ctx that small files cannot share a connection, because the server may delete
+// files once they are read. stated is true if the user explicitly configured that behavior.
 func NoteUnshared(ctx context.Context, stated bool) {
 	if note, ok := ctx.Value(unsharedKey{}).(func(bool)); ok {
 		note(stated)

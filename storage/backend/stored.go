@@ -80,8 +80,8 @@ func responseFor(req Request, info Info) *Response {
 	}
 	r := &Response{
 		File: info,
-		// Although no HTTP server is involved, the released API reports status 200 and these
-		// headers for a file or object.
+		// No HTTP server is involved, but for compatibility with the released API, report status 200 and these headers
+		// for files and objects.
 		Redacted:    content.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
 		Validator:   v,
 		Size:        info.Size,
@@ -100,8 +100,8 @@ func responseFor(req Request, info Info) *Response {
 	return r
 }
 
-// contentType returns the media type that the user has set, or else the type that the store
-// reports, or else the type that the file name suggests.
+// contentType returns the media type set by the user, falling back to the type reported by the store and then to the
+// type implied by the file name.
 func contentType(req Request, info Info) string {
 	for _, h := range req.Headers {
 		if strings.EqualFold(h.Name, "Content-Type") {
@@ -127,7 +127,7 @@ var mediaTypes = map[string]string{
 	".webmanifest": "application/manifest+json",
 }
 
-// storedBody reads a range of an object, and fails if the object changes meanwhile.
+// storedBody reads a range of an object, and fails if the object changes during the read.
 type storedBody struct {
 	io.ReadCloser
 	// size and modTime are the file's attributes at the time it was opened.

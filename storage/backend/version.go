@@ -42,8 +42,8 @@ func Changed(how string) *errcode.Error {
 	return errcode.Errorf(errcode.SourceChanged, "file changed since the transfer started: %s", how)
 }
 
-// selectors are query parameters that usually select a file. All other parameters are assumed to be
-// part of a signature, which changes with each redirect.
+// selectors lists the query parameters that commonly identify a file. All other parameters are assumed to be part of a
+// URL signature, which changes with each redirect.
 var selectors = []string{"id", "file", "fileid", "file_id", "filename", "name", "path", "version", "versionid", "generation"}
 
 // Identify returns an identifier that is equal for two URLs of the same resource, regardless of

@@ -2,5 +2,5 @@
 
 package disk
 
-// IsReadOnly returns false, because this platform cannot tell.
+// IsReadOnly always returns false, because write access cannot be checked on this platform.
 func IsReadOnly(string) bool { return false }

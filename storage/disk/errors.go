@@ -10,8 +10,8 @@ import (
 	"godwit/storage"
 )
 
-// Error converts err to a *[storage.Error] of the kind that [KindOf] returns. An error that has
-// this operation and name already is returned unchanged.
+// Error converts err to a *[storage.Error] whose kind is determined by [KindOf]. If err is already a storage error with
+// the same operation and name, it is returned unchanged.
 func Error(op, name string, fallback storage.Kind, err error) error {
 	if e, ok := errors.AsType[*storage.Error](err); ok && e.Op == op && e.Name == name {
 		return e
@@ -22,7 +22,7 @@ func Error(op, name string, fallback storage.Kind, err error) error {
 	return &storage.Error{Op: op, Name: name, Kind: KindOf(err, fallback), Err: err}
 }
 
-// damagedError replaces the errors of a disk for which [NeedsFsck] is true.
+// damagedError is reported in place of the system error when [NeedsFsck] detects a damaged file system.
 type damagedError struct{}
 
 func (damagedError) Error() string {
@@ -47,7 +47,7 @@ func Invalid(op, name, reason string) error {
 	return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: errors.New(reason)}
 }
 
-// KindOf returns the kind of a *[storage.Error] or of a system error, and fallback for all others.
+// KindOf returns the kind of a *[storage.Error] or system error. For any other error, it returns fallback.
 func KindOf(err error, fallback storage.Kind) storage.Kind {
 	if kind := storage.KindOf(err); kind != "" {
 		return kind

@@ -13,7 +13,8 @@ import (
 
 // IsFAT reports whether f is on FAT12, FAT16 or FAT32. It is false for exFAT.
 func IsFAT(f *os.File) bool {
-	// A file system without a block device has the major number 0. There, statfs may cost a request to a server.
+	// Skip file systems that have no block device (major number 0), because statfs on them may require a network
+	// request.
 	var file unix.Stat_t
 	if unix.Fstat(int(f.Fd()), &file) != nil || unix.Major(uint64(file.Dev)) == 0 { //nolint:unconvert // the type depends on the architecture
 		return false
@@ -50,8 +51,8 @@ func NeedsFsck(path string) bool {
 	return slices.ContainsFunc(mounts, isDamagedFAT)
 }
 
-// isDamagedFAT reports whether a FAT file system is read-only while its mount is read-write. After an error, the kernel
-// changes only the file system's flag, whereas the mount command changes both.
+// isDamagedFAT reports whether the kernel has made a FAT file system read-only because of an error. In that case the
+// file system is flagged read-only while its mount is still read-write, whereas the mount command would change both.
 func isDamagedFAT(m *mountinfo.Info) bool {
 	isFAT := m.FSType == "vfat" || m.FSType == "msdos" || m.FSType == "exfat"
 	return isFAT && strings.HasPrefix(m.VFSOptions, "ro") && strings.HasPrefix(m.Options, "rw")

@@ -2,5 +2,5 @@
 
 package disk
 
-// OpenFileLimit returns 0, because the limit of open files is unknown on this platform.
+// OpenFileLimit returns 0, because the open file limit is unknown on this platform.
 func OpenFileLimit() int64 { return 0 }

@@ -17,7 +17,7 @@ type Mount struct {
 // Equal reports whether m and o are the same mount.
 func (m Mount) Equal(o Mount) bool { return m == o }
 
-// MountOf returns the mount that holds a path, with one system call.
+// MountOf returns the mount that contains path. It makes a single system call.
 func MountOf(path string) (Mount, error) {
 	m, _, err := statMount(path)
 	return m, err

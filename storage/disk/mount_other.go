@@ -15,7 +15,7 @@ type Mount struct{ file fs.FileInfo }
 // Equal reports whether m and o are known to be the same mount.
 func (m Mount) Equal(o Mount) bool { return os.SameFile(m.file, o.file) }
 
-// MountOf returns the mount that holds a path, with one system call.
+// MountOf returns the mount that contains path. It makes a single system call.
 func MountOf(path string) (Mount, error) {
 	info, err := os.Stat(path)
 	return Mount{info}, err

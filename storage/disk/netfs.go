@@ -1,6 +1,7 @@
 package disk
 
-// FileSystem describes a file system that several machines may have mounted. Its zero value is a local one.
+// FileSystem describes a file system that may be shared by several machines. The zero value represents a local file
+// system.
 type FileSystem struct {
 	Name string
 	// POSIX reports whether processes on one machine can use it like a local file system.

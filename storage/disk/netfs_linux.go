@@ -9,7 +9,8 @@ const (
 	beegfsMagic = 0x19830326
 )
 
-// FileSystemOf returns the network file system that a folder is on, or the zero value for other and unknown ones.
+// FileSystemOf returns the network file system that contains a folder. It returns the zero value if the file system is
+// local or not recognized.
 func FileSystemOf(folder string) FileSystem {
 	var stat unix.Statfs_t
 	if err := unix.Statfs(folder, &stat); err != nil {

@@ -4,5 +4,5 @@ package disk
 
 import "errors"
 
-// Space fails on this system.
+// Space is not supported on this platform.
 func Space(string) (free, size float64, err error) { return 0, 0, errors.ErrUnsupported }

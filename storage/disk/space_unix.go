@@ -4,7 +4,7 @@ package disk
 
 import "syscall"
 
-// Space returns how many bytes an unprivileged program may still write to a folder, and the size of its disk.
+// Space returns the number of bytes available to unprivileged users in a folder, and the total size of its disk.
 func Space(folder string) (free, size float64, err error) {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(folder, &st); err != nil {

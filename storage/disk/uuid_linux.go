@@ -18,8 +18,8 @@ import (
 // uuidFolder is where udev creates a link to each block device, named after its UUID.
 const uuidFolder = "/dev/disk/by-uuid"
 
-// uuidLifetime is how long a UUID is cached. Before Linux 6.8, the next card in a reader has the same [Mount] as the
-// previous one, but a card cannot be swapped this quickly.
+// uuidLifetime is how long a UUID is cached. Before Linux 6.8, a newly inserted memory card has the same [Mount] as the
+// one it replaced, so this must be shorter than the time it takes to swap cards.
 const uuidLifetime = time.Second
 
 // uuids caches UUIDs to avoid repeating the system calls for every copied file.
@@ -48,8 +48,8 @@ func (m Mount) UUID(point string) string {
 func (m Mount) cachedUUID() (uuid string, ok bool) {
 	uuids.Lock()
 	defer uuids.Unlock()
-	// Use the wall clock, because the monotonic clock stops while a laptop sleeps and a card may be swapped in that
-	// time.
+	// Use the wall clock, because the monotonic clock stops while a laptop sleeps, and a memory card may be swapped
+	// during that time.
 	now := time.Now().Round(0)
 	if now.Sub(uuids.since).Abs() >= uuidLifetime {
 		uuids.since = now
@@ -110,8 +110,8 @@ func ioctl(folder string, request uintptr, response []byte) error {
 	return nil
 }
 
-// linkedUUID returns the name of the link in folder that points to a device. If there are several, one is left over
-// from a previous card, so it returns "".
+// linkedUUID returns the name of the link in folder that points to a device. If there are several, it returns "",
+// because one of them is a stale link from a previously inserted card.
 func linkedUUID(folder string, device uint64) string {
 	links, _ := os.ReadDir(folder)
 	var names []string

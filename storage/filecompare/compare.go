@@ -25,8 +25,8 @@ type Comparison struct {
 	WithinStore  bool
 }
 
-// Run stats and reads the files until the comparison has a result, and records what it finds in them. If a file cannot
-// be read, Run sets its Failed field and returns the error.
+// Run stats and reads the two files as needed to reach a result, and stores what it learns in c.Source and c.Copy. If a
+// file cannot be read, Run sets its Failed field and returns the error.
 func (c Comparison) Run(ctx context.Context) (evidence.Result, error) {
 	for {
 		step := evidence.Judge(&evidence.Question{
@@ -59,7 +59,7 @@ func (c Comparison) Run(ctx context.Context) (evidence.Result, error) {
 	}
 }
 
-// CRC64 returns the CRC-64/NVME of two equal files, if it is known for either.
+// CRC64 returns the CRC-64/NVME shared by two identical files, if it is known for either of them.
 func (c Comparison) CRC64() (crc uint64, known bool) {
 	if c.Source.HasCRC64 {
 		return c.Source.CRC64, true
@@ -76,7 +76,8 @@ func (f *File) describe(ctx context.Context) {
 	}
 }
 
-// test reads the file and records whether it matches sum, unless sum is the zero value.
+// test reads the file to compute its checksums. If sum is not the zero value, it also records whether the content
+// matches sum.
 func (f *File) test(ctx context.Context, sum content.Checksum) error {
 	if sum.Algorithm == "" {
 		return f.read(ctx, io.Discard)

@@ -22,8 +22,8 @@ type File struct {
 	HasCRC64 bool
 	// Failed is set if the file could not be read.
 	Failed bool
-	// KeepUnopened prevents opening the file on an SFTP server that may delete files once they are read. Reading it
-	// there fails with [backend.ErrDeclined].
+	// KeepUnopened prevents the file from being opened if it is on an SFTP server that may delete files once they are
+	// read. Attempts to read such a file fail with [backend.ErrDeclined].
 	KeepUnopened bool
 
 	backend backend.Backend
@@ -31,9 +31,9 @@ type File struct {
 	version content.Version
 }
 
-// NewBareFile returns a File without checksums for the given version. The backend is not queried for any. Reading the
-// file fails with checksum.mismatch if it does not have the expected checksums, and with source.changed if it is an
-// object that was replaced.
+// NewBareFile returns a File for version v of the file at the given location. The File starts without checksums and
+// never asks the backend for any. Reading it fails with checksum.mismatch if it does not match the expected checksums,
+// and with source.changed if it is an object that has since been replaced.
 func NewBareFile(b backend.Backend, at backend.Location, v content.Version, expected ...content.Checksum) *File {
 	f := &File{backend: b, at: at, version: v}
 	f.ReadTo = func(ctx context.Context, w io.Writer) (uint64, int64, error) { return f.copyTo(ctx, w, expected) }

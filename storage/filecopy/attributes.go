@@ -13,7 +13,8 @@ import (
 
 // This file carries an object's attributes over to its copy during a move, and detects any that are lost.
 
-// Distance classifies a target relative to a source object, from the same bucket to outside any object store.
+// Distance reports how far a copy's target is from its source object: in the same bucket, on the same server, in the
+// same kind of store, in another kind of store, or not in an object store at all.
 func Distance(from, to backend.Location) content.Distance {
 	switch {
 	case !to.Scheme().HasBuckets():
@@ -28,8 +29,8 @@ func Distance(from, to backend.Location) content.Distance {
 	return content.WithinBucket
 }
 
-// describe returns nil if the location is not in an object store, or if the object is missing or unreadable. That error
-// is reported later, when the content is read.
+// describe returns an object's attributes. It returns nil if the location is not in an object store, or if the object
+// is missing or unreadable; such errors are reported later, when the content is read.
 func describe(ctx context.Context, b backend.Opener, at backend.Location) (*content.Object, error) {
 	store, ok := b.(backend.ObjectDescriber)
 	if !ok {
@@ -45,8 +46,9 @@ func describe(ctx context.Context, b backend.Opener, at backend.Location) (*cont
 	return &o, nil
 }
 
-// Inherit copies a source object's metadata and attributes to a target in the same kind of store, and does nothing for
-// other locations. It fails with source.not_removed if some cannot be copied, unless to.NoMetadata is set.
+// Inherit sets up a target to receive the source object's metadata and attributes, if both are in the same kind of
+// store. Otherwise it does nothing. It fails with source.not_removed if the copy would lose any of them, unless
+// to.NoMetadata is set.
 func Inherit(ctx context.Context, from Source, to *Target) error {
 	distance := Distance(from.At, to.At)
 	if distance > content.WithinKind {

@@ -26,7 +26,7 @@ type File struct {
 }
 
 // Load waits for a buffer and reads a file into it. The caller must release the file. Load returns [ErrTooLarge]
-// without reading if the size is unknown or exceeds what memory can ever provide.
+// without reading if the size is unknown or exceeds the largest possible buffer.
 func Load(ctx context.Context, memory Memory, r *Reader) (*File, error) {
 	if r.size < 0 {
 		return nil, ErrTooLarge
@@ -51,7 +51,7 @@ func Load(ctx context.Context, memory Memory, r *Reader) (*File, error) {
 	return &File{memory: memory, data: buffer[:r.size], crc: r.CRC64()}, nil
 }
 
-// FileOf returns a file with content that the caller owns. It must not be released.
+// FileOf returns a File backed by data, which remains owned by the caller. The File must not be released.
 func FileOf(data []byte) *File { return &File{data: data, crc: crc64nvme.Checksum(data)} }
 
 // CRC64 returns the CRC-64/NVME of the content.

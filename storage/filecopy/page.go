@@ -13,9 +13,10 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// PageCheck gathers the input to [webpage.Judge] for a source's response.
+// PageCheck holds the information that [webpage.Judge] needs to decide whether a server sent a web page instead of the
+// requested file.
 type PageCheck struct {
-	// Spec describes the copy. Its source is the URL of the request.
+	// Spec describes the copy. Spec.Source is the URL that was requested.
 	Spec *request.Spec
 	// Listing is the file's information from its folder listing, if it was listed.
 	Listing webpage.Listing
@@ -24,8 +25,9 @@ type PageCheck struct {
 	Previous func(context.Context) (webpage.Previous, error)
 }
 
-// Judge returns a refusal if the response is a web page or error message instead of the file, and a warning if it might
-// be. The error comes from reading the body or from c.Previous. The whole body can still be read afterwards.
+// Judge returns a refusal if the response is a web page or error message rather than the requested file, and a warning
+// if it might be. It returns an error only if reading the body or calling c.Previous fails. It does not consume the
+// body.
 func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, refusal *errcode.Error, _ error) {
 	encoding := resp.Validator.Encoding
 	readable := encoding == "" || encoding == "gzip"
@@ -59,9 +61,9 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, 
 	return nil, finding, nil
 }
 
-// mayMatch reports whether a response matches a checksum or is too large to be a captive portal page. The body can
-// still be read afterwards. Without this check, a long-retry job would mistake an HTML file for a portal and keep
-// waiting.
+// mayMatch reports whether an HTML response may be the requested file rather than a captive portal page, because it
+// matches the checksum or is too large for such a page. Without this check, a job with a long retry period would keep
+// waiting on a genuine HTML file. It does not consume the body.
 func mayMatch(resp *backend.Response, want content.Checksum) (bool, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, webpage.MaxSize))
 	again := &peeked{ReadCloser: resp.Body, head: body}
@@ -125,10 +127,11 @@ func peek(resp *backend.Response, whole bool) ([]byte, error) {
 	return head, nil
 }
 
-// peeked is a body whose first bytes have been read; err is the error of that read, if any.
+// peeked is a response body whose first bytes have been read ahead. err is the error from that read, if any.
 type peeked struct {
 	io.ReadCloser
-	// head holds the unread bytes. If buffer came from the pool, it is returned once they are consumed.
+	// head holds the buffered bytes that have not been read yet. If buffer came from the pool, it is returned to the
+	// pool once head is empty.
 	buffer *[webpage.HeadSize]byte
 	head   []byte
 	err    error

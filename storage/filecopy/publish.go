@@ -27,7 +27,7 @@ type Target struct {
 	// InPlace writes directly to the final name on a file server, without a temporary file.
 	InPlace bool
 	// Alternate selects the second of two temporary names on a file server. Consecutive attempts must use different
-	// names, because a server may execute an interrupted write late and truncate the file.
+	// names, because a delayed request from an interrupted attempt could otherwise truncate the new attempt's file.
 	Alternate bool
 	// NoMetadata drops the headers and the user metadata of the source.
 	NoMetadata bool
@@ -62,10 +62,10 @@ func Publish(ctx context.Context, f *File, to Target) (backend.Info, error) {
 	})
 }
 
-// openRange returns a range of the content that is sent.
+// openRange opens a byte range of the content being uploaded.
 type openRange func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
 
-// stream publishes content on a file server.
+// stream uploads content to a file server.
 func stream(ctx context.Context, to Target, open openRange) error {
 	server, ok := to.Backend.(backend.StreamWriter)
 	if !ok {
@@ -104,7 +104,7 @@ func Discard(ctx context.Context, to Target) error {
 	return nil
 }
 
-// upload returns the upload to a file server, without its content.
+// upload returns an Upload that writes to the target on a file server. The caller must supply the content.
 func (to *Target) upload() (*upload.Upload, error) {
 	destination, err := url.Parse(to.At.URL())
 	if err != nil {

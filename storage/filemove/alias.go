@@ -37,8 +37,8 @@ func (p *Probe) CheckArchive(ctx context.Context, src File, archive filecopy.Tar
 		"%s; choose an existing --archive-dir inside the source folder, or move without --archive-dir", causeOf(err))
 }
 
-// checkApart implements CheckApart, using dstPrefix for the name of a marker at dst. A marker at the source is always
-// hidden from listings.
+// checkApart implements CheckApart. dstPrefix is the name prefix for the marker file if it is written at dst. A marker
+// written at the source always gets a name that is hidden from listings.
 func (p *Probe) checkApart(ctx context.Context, src File, dst filecopy.Target, dstPrefix string) error {
 	found, err := p.run(ctx, src, dst, func(written, other File) (File, []File) {
 		name := dstPrefix + dst.Token
@@ -130,9 +130,9 @@ func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target
 	if isTemporary(err) || errcode.Has(err, errcode.Login) || (err == nil && to == nil) {
 		return err
 	}
-	// If the server denies a stat of the destination, the move cannot accept that file as a copy, and without Replace
-	// it does not overwrite it. The source is then safe even if both are the same file, so skip the marker, which the
-	// server may also reject.
+	// If the destination cannot be statted, the move will not accept it as an existing copy, and without Replace it
+	// will not overwrite it either. The source is then safe even if both paths are the same file, so skip writing a
+	// marker file, which the server might also reject.
 	if err != nil && !dst.Replace {
 		return nil
 	}
@@ -160,8 +160,8 @@ func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target
 	return err
 }
 
-// markerName returns a marker name that ends with the given file name. If a server treats two spellings of that name as
-// equal, for example by ignoring case, it does the same for their markers.
+// markerName returns a name for a marker file that ends with the given file name. That way, if a server treats two
+// spellings of the file name as equal, for example by ignoring case, it also treats their marker names as equal.
 func markerName(token, name string) string {
 	if excess := len(markerPrefix+token+name) - maxName; excess > 0 {
 		name = strings.ToValidUTF8(name[excess:], "")
@@ -179,7 +179,8 @@ func CheckAdoptable(src, found File) error {
 	if !found.At.Scheme().IsLocal() || !disk.IsFUSEView(found.At.Path()) {
 		return nil
 	}
-	// Both files are on the same mount and share its cache, so the other checks are reliable.
+	// If both files are on the same mount, they share its cache, so the earlier checks would have noticed if they were
+	// the same file.
 	if src.At.Scheme().IsLocal() && onOneDevice(src, found) {
 		return nil
 	}

@@ -19,15 +19,16 @@ func Archive(ctx context.Context, src Copied, to filecopy.Target) error {
 	tag := tagOf(&src.Version)
 	to.Replace = false
 	to.InPlace = false
-	// Give each version its own token. A store treats an existing object with the same token as the result of an
-	// earlier attempt, and would not archive a second version.
+	// Use a different upload token for each version of the file. Otherwise the store would mistake the archived object
+	// for the result of an earlier attempt, and skip archiving the new version.
 	to.Token += tag
 	archive := func(ctx context.Context, f File, now *content.Version) (err error) {
 		for n := range maxNames {
 			to.At = first.sibling(candidate(first.name(), tag, n)).At
 			err = archiveAs(ctx, f, now, to)
-			// The original name may hold an older object with the same content but different tags. The alternative
-			// names are specific to this version, so missing tags there mean that the server drops them.
+			// If the original name holds an older object with the same content but different tags, try the next name.
+			// Do not do so for the alternative names: they are unique to this version, so missing tags there mean that
+			// the server dropped them.
 			hasOtherTags := n == 0 && errcode.Has(err, errcode.NotRemoved)
 			if !errcode.Has(err, errcode.DestExists) && !hasOtherTags {
 				break

@@ -66,7 +66,8 @@ func (f File) stat(ctx context.Context, expected content.Kind) (*content.Version
 // checksums.
 func (f File) describe(ctx context.Context) (backend.Info, *content.Version, error) {
 	info, err := f.Backend.Stat(ctx, f.At)
-	// An FTP server that does not report sizes responds the same way for a missing file, so check the folder listing.
+	// On an FTP server that does not report sizes, Stat cannot tell whether the file exists, so check the folder
+	// listing.
 	if err == nil && info.Size < 0 {
 		now, err := f.entry(ctx)
 		return info, now, err
@@ -130,16 +131,16 @@ func Checksum(ctx context.Context, f File) (crc uint64, size int64, err error) {
 	return f.comparable(content.Version{Size: content.UnknownSize}).ReadTo(ctx, io.Discard)
 }
 
-// comparable prepares version v of the file for a comparison. Reading the file fails unless it matches the expected
-// checksums.
+// comparable returns version v of the file as a [filecompare.File]. Reading it fails if the content does not match the
+// expected checksums.
 func (f File) comparable(v content.Version, expected ...content.Checksum) *filecompare.File {
 	file := filecompare.NewFile(f.Backend, f.At, v, expected...)
 	file.KeepUnopened = f.keepUnopened
 	return file
 }
 
-// unread is like comparable, but the comparison neither reads the file nor queries its store for checksums. The caller
-// adds any known checksums.
+// unread returns version v of the file for use in a comparison that must neither read it nor ask its store for
+// checksums. The caller adds any checksums that it already knows.
 func (f File) unread(v content.Version) *filecompare.File {
 	known := filecompare.NewBareFile(f.Backend, f.At, v)
 	known.NoRead = true
@@ -150,9 +151,9 @@ func isMissing(err error) bool {
 	return errcode.IsMissing(err) || errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder)
 }
 
-// isTemporary reports whether a failed call may succeed if retried. It includes outages, which could otherwise look
-// like a rejection or a missing file: a move from an unmounted disk would assume that its source was removed, and a
-// move behind a captive portal would not wait.
+// isTemporary reports whether a failed call may succeed if retried. This includes outages, which could otherwise be
+// mistaken for a rejection or a missing file. For example, a move from an unmounted disk would assume that its source
+// had been removed, and a move behind a captive portal would fail instead of waiting.
 func isTemporary(err error) bool {
 	return err != nil && (backend.IsTransient(err) || backend.AsError(err).IsOutage())
 }

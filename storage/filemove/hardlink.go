@@ -53,8 +53,8 @@ func areSeparateLinks(a, b File) bool {
 	if !os.SameFile(folderA, folderB) {
 		return true
 	}
-	// Both names are in one folder. They may be two spellings of one name, on a file system that ignores
-	// case. Such a file system lists only one of them, so the links are separate if both are listed.
+	// Both names are in the same folder, so on a case-insensitive file system they may be two spellings of a single
+	// entry. They are separate links only if both appear in the listing.
 	entries, err := os.ReadDir(a.parent().At.Path())
 	isOther := func(e os.DirEntry) bool { return e.Name() != a.name() && e.Name() != b.name() }
 	return err == nil && len(slices.DeleteFunc(entries, isOther)) == 2

@@ -11,10 +11,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file prevents a move from removing the last copy of a file. If two moves run in opposite directions, each
-// mistakes the other's source for its copy. Each move therefore marks its source as being removed before it checks its
-// copy, so that at least one of them stops. A file is marked by renaming it, and an object in a bucket by writing a
-// marker file.
+// This file prevents a move from removing the last copy of a file. If two moves run in opposite directions, each could
+// mistake the other's source for its own copy. Each move therefore marks its source as being removed before checking
+// its copy, so that at least one of them stops. Files are marked by renaming them, and objects in a bucket by writing a
+// separate marker file.
 
 // ErrCopyLost indicates that a source was kept because its copy was removed or changed.
 var ErrCopyLost = errors.New("copy was removed or changed")
@@ -26,14 +26,15 @@ func errCopyLost() *errcode.Error {
 	return e
 }
 
-// RemoveDuplicate is like [Remove], but keeps the source unless src.Copy still exists. existed reports whether the
-// destination may have existed before the move. Only then can an opposite move be running, so only then is a marker
-// file written.
+// RemoveDuplicate is like [Remove], but removes the source only if src.Copy still exists. existed reports whether the
+// destination may have existed before the move. If so, another move may be running in the opposite direction, and a
+// marker file is written to guard against it.
 func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	whole := src
 	if !existed && src.HasCRC64 && src.Copy.At.Scheme().IsStore() {
-		// A new file on a disk or in a bucket cannot be a link to the source, so take can skip that check and save a
-		// request. checkStays below still verifies the copy. A file server may hide links, so it gets both checks.
+		// A newly created file on a disk or in a bucket cannot be a link to the source, so skip the link check to save
+		// a request. checkStays below still verifies that the copy exists. File servers may hide links, so both checks
+		// are needed there.
 		src.Copy = File{}
 	}
 	// If "mv A B" and "mv B A" run concurrently on equal objects, each would find its copy and remove its source,
@@ -58,7 +59,8 @@ func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	return refusal("copied the file, but failed to remove the source", err)
 }
 
-// leavingMarker returns the marker file, .godwit-probe-leaving-HASH, that exists while a move removes an object.
+// leavingMarker returns the marker file, named .godwit-probe-leaving-HASH, which signals that a move is about to remove
+// f.
 func (f File) leavingMarker() File {
 	sum := sha256.Sum256([]byte(f.name()))
 	return f.sibling(fmt.Sprintf("%sleaving-%x", markerPrefix, sum[:8]))
@@ -84,8 +86,8 @@ func (c *Copied) checkStays(ctx context.Context, source *content.Version) error 
 	return err
 }
 
-// Resume verifies the copy and removes the source after an interruption, during which either file may have changed. It
-// fails with source.changed if a new file has the source's name.
+// Resume continues an interrupted move by verifying the copy and removing the source. Either file may have changed in
+// the meantime. Resume fails with source.changed if the source has been replaced by a new file.
 func Resume(ctx context.Context, src Copied) error {
 	keep := Prove(ctx, src)
 	if keep == nil {
@@ -98,12 +100,13 @@ func Resume(ctx context.Context, src Copied) error {
 		return keep
 	}
 	if src.At.Scheme().HasBuckets() {
-		// The interrupted attempt may have left its marker. Ignore errors, because a leftover marker loses no data.
+		// Remove any marker file left by the interrupted attempt. Ignore errors, because a leftover marker cannot cause
+		// data loss.
 		_ = removeMarker(ctx, src.leavingMarker())
 	}
-	// The copy was changed or removed while the move was interrupted, and the source may still be set aside. Returning
-	// now would leave the only good file named NAME.godwit-TAG.moving, so call take with a failing callback to restore
-	// its name. See TestResumeNeedsTheCopy.
+	// The copy was changed or removed while the move was interrupted, and the source may still have its temporary name,
+	// NAME.godwit-TAG.moving. The source is now the only good copy, so call take with a callback that always fails,
+	// which restores the original name. See TestResumeNeedsTheCopy.
 	src.Copy = File{}
 	return src.take(ctx, func(context.Context, File, *content.Version) error { return keep })
 }

@@ -13,13 +13,13 @@ import (
 // modification time and its upload time.
 const timeTolerance = time.Minute
 
-// showsTimes reports whether a location reports the modification time that was set on a copy. Buckets keep that time
-// only in metadata.
+// showsTimes reports whether listings and stats for a scheme show the modification time that the writer of a file asked
+// for. Object stores show the upload time instead, and keep the requested time only in metadata.
 func showsTimes(scheme place.Scheme) bool { return scheme.IsLocal() || scheme.ServesFiles() }
 
-// LostTime reports whether a copy did not preserve its source's modification time, as on Apache's WebDAV, or on a share
-// where only the mount's owner may set times. Only a later time counts, because an object's copy may get an earlier one
-// from its metadata.
+// LostTime reports whether a copy failed to preserve its source's modification time, as happens with Apache's WebDAV or
+// on a share where only the mount's owner may set times. It checks only for a later time, because a copy of an object
+// may legitimately get an earlier time from the object's metadata.
 func LostTime(source, copied *content.Version, destination place.Scheme) bool {
 	isKnown := source.Kind == content.Regular && !source.ModTime.IsZero() && max(source.Precision, copied.Precision) <= time.Second
 	return isKnown && showsTimes(destination) && copied.ModTime.Sub(source.ModTime) > timeTolerance

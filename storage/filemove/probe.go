@@ -27,16 +27,19 @@ const (
 // marker file at one location and looks for it at the other. The zero value is ready to use. It is not safe for
 // concurrent use.
 type Probe struct {
-	// SharesNames is set if the destination already has a file with the same name as a source file.
+	// SharesNames is set if the destination already has a file with the same name as a source file, which suggests that
+	// it may be another view of the source folder.
 	SharesNames bool
-	// SparesSource prevents writing a marker at the source. Feeds set it, because their source is read-only.
+	// SparesSource prevents writing a marker file at the source. It is set for feeds, which treat their source as
+	// read-only.
 	SparesSource bool
-	// Left is the location of a marker that could not be removed, or "".
+	// Left is the location of a marker file that the probe could not remove afterwards, or "" if there is none.
 	Left string
 }
 
-// A markerPlan returns the marker to create in written, and the paths through which to look for it in other. The marker
-// appears at views[0] if the two locations are the same, and may appear at another view if one contains the other.
+// A markerPlan returns the marker file to create at the first location, and the candidate paths at which to look for it
+// in the second. The marker appears at views[0] if the two locations are the same, and may appear at one of the other
+// paths if one location contains the other.
 type markerPlan func(written, other File) (marker File, views []File)
 
 // run reports whether a marker written at one location appears at the other.
@@ -59,9 +62,9 @@ func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan mar
 	// TestProbeFindsTheSourceBehindACache in cmd/godwit/systemtest.
 	sourceFirst := dst.At.Scheme().HasBuckets() || (src.At.Scheme().IsLocal() && !p.SharesNames)
 	if sourceFirst {
-		// A write-only destination rejects the lookup, which does not prove that the locations differ. If they are the
-		// same, an overwriting move would write the file onto itself and then remove it, so try a second marker in the
-		// other direction. See TestProbeFindsTheSourceBehindAWriteOnlyDestination in cmd/godwit/systemtest.
+		// A write-only destination rejects the lookup, so the two locations may still be the same. In that case an
+		// overwriting move would copy the file onto itself and then remove it, so probe again in the opposite
+		// direction. See TestProbeFindsTheSourceBehindAWriteOnlyDestination in cmd/godwit/systemtest.
 		if from = atSource(); from.written && !from.refused {
 			return from.found, from.err
 		}
@@ -92,13 +95,13 @@ func markerOptions(dst filecopy.Target) backend.CompleteOptions {
 
 // probeResult is the result of writing one marker and looking for it.
 type probeResult struct {
-	// refused is set if the other location rejected the lookup.
+	// refused is set if the attempt to look up the marker file was rejected.
 	written, found, refused bool
 	// err is the write error, or a temporary lookup error.
 	err error
 }
 
-// lookFor writes a marker, looks for it under other names, and removes it.
+// lookFor writes a marker file, checks whether it is visible at any of the given paths, and removes it.
 func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options backend.CompleteOptions) probeResult {
 	if err := writeMarker(ctx, marker, options); err != nil {
 		return probeResult{err: err}
@@ -121,8 +124,8 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 	return probeResult{written: true, found: found, refused: !found && err != nil && !isMissing(err)}
 }
 
-// Warn extends a move's warning or error e with the location of any marker that could not be removed. Both p and e may
-// be nil.
+// Warn adds the location of any marker file that could not be removed to e, which is a move's warning or error. Both p
+// and e may be nil.
 func (p *Probe) Warn(e *errcode.Error) *errcode.Error {
 	if p == nil || p.Left == "" {
 		return e
@@ -142,8 +145,8 @@ func writeMarker(ctx context.Context, f File, options backend.CompleteOptions) e
 	return err
 }
 
-// removeMarker removes a marker even if ctx is done, because no later step would. It retries if the server is busy,
-// because Google Cloud Storage allows only one change per object per second.
+// removeMarker removes a marker file. It does so even if ctx is done, because nothing else would clean it up. It
+// retries if the server is busy, because Google Cloud Storage allows only one change per object per second.
 func removeMarker(ctx context.Context, f File) error {
 	ctx, cancel := hostgate.ForCleanup(ctx, markerTimeout)
 	defer cancel()

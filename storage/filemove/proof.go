@@ -32,9 +32,10 @@ func Prove(ctx context.Context, src Copied) error {
 	if err != nil {
 		return err
 	}
-	// An outbox may write to an SFTP server that deletes files once they are read. Reading the copy back would delete
-	// it before the recipient gets it, and the source would then be removed as if the copy had been collected. So leave
-	// the copy unopened and compare only sizes. See TestOutboxLeavesItsCopyInAMailbox in cmd/godwit/systemtest.
+	// The destination of an outbox may be an SFTP server that deletes files once they are read. Reading the copy back
+	// would delete it before the recipient gets it, and the source would then be removed as if the copy had been
+	// delivered. So compare only the sizes, without opening the copy. See TestOutboxLeavesItsCopyInAMailbox in
+	// cmd/godwit/systemtest.
 	dst.KeepUnopened = src.CopyMayBeGone && src.Written != nil && src.Written.Compare(now) != content.Unequal
 	c := filecompare.Comparison{Need: evidence.Proof, Copy: dst}
 	c.WithinStore = src.Written != nil && src.At.SharesStore(src.Copy.At.End)
@@ -71,9 +72,10 @@ func Prove(ctx context.Context, src Copied) error {
 	return src.discardDamaged(ctx, now)
 }
 
-// hasWritten reports whether this move is known to have written the destination file. Only buckets return the version
-// in the write response. Elsewhere, c.Written may describe another writer's file, so the file must also match the
-// received content or the source's modification time. The time counts only if it is over a minute old.
+// hasWritten reports whether the file now at the destination is known to be the one that this move wrote. For an
+// object, it compares the ETag that the write returned. Other backends return no version from a write, so c.Written may
+// describe another writer's file. There, the file must match the downloaded content or have the source's modification
+// time. A matching time counts only if it is more than a minute old.
 func (c *Copied) hasWritten(dst *filecompare.File, now *content.Version) bool {
 	if c.Copy.At.Scheme().HasBuckets() {
 		return c.Written.ETag != "" && c.Written.ETag == now.ETag
@@ -82,8 +84,8 @@ func (c *Copied) hasWritten(dst *filecompare.File, now *content.Version) bool {
 	return asReceived || evidence.TimeShowsCopy(&c.Version, now, time.Now())
 }
 
-// examineCopy prepares the copy for a comparison and returns its version. It sends no request if the store confirmed
-// the checksum during the write.
+// examineCopy gathers what is known about the file at the destination, for comparison with the source, and returns it
+// with the file's version. It sends no request if the store confirmed the checksum during the write.
 func (c *Copied) examineCopy(ctx context.Context) (*filecompare.File, *content.Version, error) {
 	if c.Verified && c.HasCRC64 {
 		dst := c.Copy.unread(*c.Written)
@@ -113,14 +115,15 @@ func (c *Copied) examineSource(ctx context.Context) (*filecompare.File, error) {
 		return c.examineObject(ctx)
 	case !c.HasCRC64:
 		return c.comparable(c.Version), nil
-	// Allow rereading a local source, which avoids downloading the copy if its store reports a checksum other than
-	// CRC-64.
+	// Allow the comparison to reread a local source. If the copy's store reports a checksum other than CRC-64,
+	// computing that checksum locally is cheaper than downloading the copy.
 	case scheme.IsLocal():
 		src := c.comparable(c.Version, content.CRC64Checksum(c.CRC64))
 		src.SetCRC64(c.CRC64)
 		return src, nil
 	}
-	// Do not download the source here, because the removal reads it anyway to check for changes.
+	// Use the checksum computed during the copy rather than downloading the source again. The source is read anyway
+	// before it is removed, to check for changes.
 	return c.recorded(), nil
 }
 
@@ -145,15 +148,16 @@ func (c *Copied) examineObject(ctx context.Context) (*filecompare.File, error) {
 	return nil, refusal("source not removed: cannot compare it with its copy", err)
 }
 
-// recorded returns a placeholder for the copied content. It has the recorded CRC-64 and is never read.
+// recorded returns a stand-in for the source that carries the CRC-64 computed during the copy. Its content is never
+// read.
 func (c *Copied) recorded() *filecompare.File {
 	src := c.unread(content.Version{Size: content.UnknownSize})
 	src.SetCRC64(c.CRC64)
 	return src
 }
 
-// mayBeWriteOnly reports whether the copy can be assumed to exist even if its store denies a stat. This applies to a
-// bucket that just confirmed the write, because the user may have write-only access.
+// mayBeWriteOnly reports whether the copy can be assumed to exist even if a stat is denied. This is the case if an
+// object store has just confirmed the write, because the user may have write-only access.
 func (c *Copied) mayBeWriteOnly() bool { return c.Fresh && c.Copy.At.Scheme().HasBuckets() }
 
 // Unreadable wraps err to report that a move's copy cannot be read. Temporary errors and login failures are returned
@@ -215,14 +219,14 @@ func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error
 		damage, causeOf(err), c.Copy.redacted())
 }
 
-// remains reports whether the copied version of the source appears to still exist, under its original or temporary
-// name.
+// remains reports whether the source still exists and appears unchanged since it was copied. It looks under both the
+// original name and the temporary name used during removal.
 func (c *Copied) remains(ctx context.Context) (bool, error) {
 	now, err := c.stat(ctx, content.Regular)
 	if err != nil || (now != nil && !c.differs(now)) {
 		return err == nil, err
 	}
-	// The error is ignored, because the name with its suffix may be too long for the server.
+	// Ignore the error, because the temporary name may be too long for the server.
 	now, _ = c.sibling(asideName(c.name(), &c.Version)).stat(ctx, content.Regular)
 	return now != nil, nil
 }
@@ -235,7 +239,7 @@ func errDamaged(code errcode.Code, format string, args ...any) error {
 
 // Proof records that an existing file has the same content as a source.
 type Proof struct {
-	// Source describes the source before it was read.
+	// Source is the source's metadata from before it was read.
 	Source, Copy backend.Info
 	// CRC64 is the CRC-64/NVME of the content, if HasCRC64 is set.
 	CRC64    uint64
@@ -275,13 +279,14 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 		return nil, err
 	}
 	p.Source.Size = from.Size
-	// The source may be on an SFTP server that deletes files once they are read, so comparing would consume it. If the
-	// files then differ and the destination may not be replaced, the source's content is lost. A destination older than
-	// the source is unlikely to be its copy, so leave the source unopened, unless a move has checksums to verify. See
-	// "mv FILE DST" in TestMailboxKeepsAFileWhoseNameIsTaken_Long in cmd/godwit/systemtest.
+	// The source may be on an SFTP server that deletes files once they are read, so comparing would delete it. If the
+	// files then turned out to differ and the destination could not be replaced, the content would be lost. A
+	// destination that is older than the source is unlikely to be a copy of it, so do not open the source in that case,
+	// unless a move has checksums to verify. See "mv FILE DST" in TestMailboxKeepsAFileWhoseNameIsTaken_Long in
+	// cmd/godwit/systemtest.
 	src.keepUnopened = (len(sums) == 0 || src.Stays) && from.NewerThan(to)
-	// On a delete-on-read server, comparing would delete the destination before its recipient collects it, yet the copy
-	// would report success.
+	// On a server that deletes files once they are read, comparing would delete the destination before its recipient
+	// downloads it, and the copy would still report success.
 	dst.keepUnopened = src.Stays
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)
 	if err != nil {
@@ -303,8 +308,8 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 	if from.Kind != content.Regular || to.Kind != content.Regular {
 		return c, differ
 	}
-	// The user's checksums are verified only when the source is read, so drop the store's checksums, which could
-	// complete the comparison without a read.
+	// If the user supplied checksums, force the source to be read, because that is when they are verified. Otherwise
+	// the checksums reported by the store could decide the comparison without a read.
 	if len(sums) > 0 {
 		c.Source.Forget()
 	}

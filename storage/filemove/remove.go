@@ -27,19 +27,21 @@ type Copied struct {
 	// Copy is the file at the destination, and is optional. It is read if the checksum is needed and not
 	// known. The source is kept if Copy turns out to be the source itself under another name.
 	Copy File
-	// CopyMayBeGone allows removing the source even if Copy is missing, because its recipient may have collected it.
+	// CopyMayBeGone allows removing the source even if Copy is missing, for destinations where a recipient may already
+	// have picked up and deleted the file.
 	CopyMayBeGone bool
 	// Written is the copy's version if this move wrote it, and nil otherwise. A corrupt copy is removed only if Written
 	// is set.
 	Written *content.Version
-	// Fresh is set if the write just finished, and Verified if the store also confirmed the content's checksum. Both
-	// require Written.
+	// Fresh is set if the copy was just written. Verified is set if the store also confirmed its checksum. Both are
+	// valid only if Written is set.
 	Fresh, Verified bool
-	// StaysAside keeps a source under its temporary name if it cannot be removed and a new file has taken its original
-	// name, instead of renaming it to a name like "report~1a2b3c4d.csv". The caller must retry the removal later.
+	// StaysAside controls what happens if the source cannot be removed and a new file has taken its original name. If
+	// set, the source keeps its temporary name instead of being renamed to something like "report~1a2b3c4d.csv", and
+	// the caller must retry the removal later.
 	StaysAside bool
-	// OnlyAside restricts the call to a file that an earlier call set aside. A file under the source's original name is
-	// not touched.
+	// OnlyAside restricts the removal to a file that an earlier call renamed to its temporary name. A file under the
+	// source's original name is left alone.
 	OnlyAside bool
 
 	// raced is set if the file disappeared during a removal attempt.
@@ -77,15 +79,15 @@ func Remove(ctx context.Context, src Copied) error {
 	return refusal("copied the file, but failed to remove the source", src.take(ctx, unlessOpen(remove)))
 }
 
-// alwaysRead is the size in bytes up to which a local source is compared with its copy even if its version
-// shows no change. A larger file is not read again, to save time.
+// alwaysRead is the size in bytes of the largest local source that is compared with its copy even if its metadata is
+// unchanged. To save time, larger files are not reread.
 const alwaysRead = 16 << 20
 
-// A disposal is the last step of a move: it removes or archives f, whose current version is now. The caller has already
-// verified that f has the content that was copied.
+// A disposal is the last step of a move: it removes or archives f. The now parameter is the file's current version. The
+// caller has already verified that f has the content that was copied.
 type disposal func(ctx context.Context, f File, now *content.Version) error
 
-// take calls dispose on the source if it still has the version that was copied.
+// take calls dispose to remove or archive the source, provided that it has not changed since it was copied.
 func (c *Copied) take(ctx context.Context, dispose disposal) error {
 	unlock, err := c.lockInode(ctx)
 	if err != nil {
@@ -94,9 +96,9 @@ func (c *Copied) take(ctx context.Context, dispose disposal) error {
 	defer unlock()
 	for range maxRaces {
 		err = c.takeLocked(ctx, dispose)
-		// A concurrent move from the same folder may remove or restore the file while this one is comparing it. Start
-		// over, and find the file either gone or under its original name, instead of failing a move whose copy
-		// succeeded. See TestSourceThatAnotherMoverTakes in cmd/godwit/systemtest.
+		// A concurrent move from the same folder may remove or restore the file during the comparison. The copy has
+		// already succeeded, so retry instead of failing; the file will then be either gone or back under its original
+		// name. See TestSourceThatAnotherMoverTakes in cmd/godwit/systemtest.
 		if !errors.Is(err, errTaken) {
 			break
 		}
@@ -133,7 +135,8 @@ func (f File) explainRace(ctx context.Context, err error) error {
 	return errVanished()
 }
 
-// takeLocked is a single attempt of take. It first renames the source to its temporary name, if possible.
+// takeLocked makes a single attempt to remove or archive the source. It first renames the source to its temporary name,
+// if possible.
 func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	renamer, ok := c.Backend.(backend.Renamer)
 	aside := c.sibling(asideName(c.name(), &c.Version))
@@ -154,7 +157,8 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 		renamed = err == nil
 	}
 
-	// An earlier call may have renamed the file.
+	// Look for the file under its temporary name even if we did not just rename it, because an earlier attempt may
+	// have.
 	now, err := aside.stat(ctx, c.Version.Kind)
 	switch {
 	case isTemporary(err):
@@ -164,8 +168,8 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	// TestBrokenLinkIsNotLeftAside.
 	case now == nil && !renamed && !c.hasBrokenLink(ctx, aside):
 		return c.takeInPlace(ctx, dispose)
-	// The file was renamed but cannot be found: the server hides the new name, another move restored it, or it is a
-	// broken link. Rename it back, if it exists, and handle it under its original name.
+	// The file was renamed but cannot be found under its new name. Either the server hides that name, another move
+	// restored the file, or it is a broken link. Rename it back if it exists, and continue with its original name.
 	case now == nil:
 		if _, err := restore(ctx, aside, maxNames); err != nil {
 			return err
@@ -197,13 +201,15 @@ func (c *Copied) hasBrokenLink(ctx context.Context, aside File) bool {
 // copy check failed, it then looks for the copy again, to distinguish a link to the source from a copy that is really
 // gone.
 func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version, identified bool, dispose disposal) error {
-	// The destination may be a symbolic link to the source, which always compares equal, so removing the source would
-	// lose the file. Such a link is broken while the source is set aside, so check for the copy now. See TestLinks.
+	// The destination may be a symbolic link to the source. It would always compare equal, and removing the source
+	// would lose the file. Such a link is broken while the source has its temporary name, so check now that the copy
+	// exists. See TestLinks.
 	err := c.findCopy(ctx)
 	if err == nil {
 		err = c.checkNotSuccessor(ctx)
 	}
-	// Any error counts, because some servers report a broken link with an error other than "not found".
+	// Treat any error as a missing copy, because some servers report a broken link with an error other than "not
+	// found".
 	copyGone := err != nil
 	// Another program may have written to the source between the copy and the rename, and removing the file would lose
 	// that data. In that case the comparison fails with source.changed, and the file is restored below. See
@@ -229,8 +235,8 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	switch {
 	case stays && !copyGone:
 		return err
-	// A new file has the source's name. A link at the destination resolves to that file, so the check below works
-	// without restoring the source.
+	// The source could not be restored because a new file has taken its name. The check below still works: if the
+	// destination is a link to that name, it now resolves to the new file.
 	case stays:
 	case restoreErr != nil:
 		return restoreErr
@@ -240,8 +246,8 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 		return errChanged()
 	}
 
-	// The copy was missing while the source was set aside. If it exists again now that a file has the
-	// source's name, it is a link to the source or another path to it.
+	// The copy was missing while the source had its temporary name. If it reappears now that the original name exists
+	// again, it must be a link to the source or another path to the same file.
 	err = c.findCopy(ctx)
 	if err == nil {
 		return errSameFile()
@@ -249,8 +255,8 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	if !errors.Is(err, ErrCopyLost) || !c.CopyMayBeGone {
 		return err
 	}
-	// The copy is really gone, but its recipient was allowed to collect it. Retry the removal without checking the
-	// copy.
+	// The copy really is gone, but that is allowed because its recipient may have picked it up. Retry the removal
+	// without checking the copy.
 	c.Copy = File{}
 	return c.takeLocked(ctx, dispose)
 }
@@ -293,8 +299,9 @@ func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	return nil
 }
 
-// statCopy returns the copy's version. After any error, the copy is not assumed to exist, because some servers return
-// "access denied" for a broken link. The exception is a bucket that just confirmed the write; see mayBeWriteOnly.
+// statCopy returns the copy's current version. Any error means that the copy may be missing, because some servers
+// return "access denied" for a broken link. The exception is an object store that has just confirmed the write; see
+// mayBeWriteOnly.
 func (c *Copied) statCopy(ctx context.Context) (*content.Version, error) {
 	now, err := c.Copy.stat(ctx, c.Version.Kind)
 	switch {
@@ -337,9 +344,9 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 			return c.explainRace(ctx, err)
 		}
 	}
-	// Without conditional requests, the server removes whichever file has the name, even one stored after the
-	// comparison above. AfterCheck shortens this race window, because the request does not queue behind other
-	// transfers.
+	// Without conditional requests, the server removes whatever file has this name, even one written after the
+	// comparison above. To keep that window short, send the request with the AfterCheck class, so that it does not
+	// queue behind other transfers.
 	return c.explainRace(ctx, dispose(hostgate.WithClass(ctx, hostgate.AfterCheck), c.File, now))
 }
 
@@ -365,7 +372,7 @@ func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) erro
 	return err
 }
 
-// differs reports whether a version is certainly not the one that was copied.
+// differs reports whether the given version is definitely different from the one that was copied.
 func (c *Copied) differs(now *content.Version) bool {
 	v := *now
 	if c.At.Scheme().IsLocal() && v.Kind == content.Regular {
@@ -376,14 +383,15 @@ func (c *Copied) differs(now *content.Version) bool {
 	return c.Version.Compare(&v) == content.Unequal
 }
 
-// identifies reports whether a version proves that the file has the content that was copied.
+// identifies reports whether the file's current metadata alone proves that its content is unchanged since it was
+// copied.
 func (c *Copied) identifies(now *content.Version) bool {
 	scheme := c.At.Scheme()
 	switch {
 	case now.Kind != content.Regular, !c.Version.Same(now):
 		return false
-	// A local file's ETag is derived from its timestamps, which two rapid writes can share. Like a web server's ETag,
-	// it is trusted only if the last change was some time before the version was observed.
+	// A local file's ETag is derived from its timestamps, so two writes in quick succession can produce the same ETag.
+	// As with a web server, trust the ETag only if the file had been unmodified for a while when it was read.
 	case scheme.IsLocal():
 		changed := content.Version{ETag: now.ETag, ModTime: now.Changed, Seen: c.Version.Seen}
 		return !changed.Seen.IsZero() && changed.Stable(place.Scheme{})
@@ -398,7 +406,8 @@ func onlyRenamed(before, after *content.Version) bool {
 	return backend.SameFile(before.ETag, after.ETag) && before.Size == after.Size && before.SameTime(after)
 }
 
-// compare fails with source.changed unless f, whose current version is now, has the same content as the copy.
+// compare fails with source.changed unless f has the same content as the copy. The now parameter is the current version
+// of f.
 func (c *Copied) compare(ctx context.Context, f File, now *content.Version) error {
 	if now.Kind != content.Regular || c.Version.Kind != content.Regular {
 		if now.Kind == content.Link && c.Version.Same(now) {
@@ -442,7 +451,8 @@ func (f File) checkUnchanged(ctx context.Context, before *content.Version) error
 
 // remove deletes f. It is the disposal function for [Remove].
 func remove(ctx context.Context, f File, now *content.Version) error {
-	// Move the request to the front of the host's queue, because the copy could disappear while it waits.
+	// Move the request to the front of the host's queue. The longer the source's removal waits, the greater the risk
+	// that its copy disappears in the meantime.
 	ctx = hostgate.WithClass(ctx, hostgate.Urgent)
 	switch b := f.Backend.(type) {
 	case backend.FileSystem:
@@ -452,7 +462,7 @@ func remove(ctx context.Context, f File, now *content.Version) error {
 		if !errors.Is(err, storage.ErrMismatch) {
 			return err
 		}
-		// The precondition also fails if the request was retried after its first attempt removed the object. Treat that
+		// The precondition also fails if the object was removed by an earlier attempt of the same request. Treat that
 		// as success.
 		if other, err := f.stat(ctx, now.Kind); other == nil {
 			return err
@@ -469,7 +479,8 @@ func errChanged() error {
 		"to replace the earlier copy, run the move again with --if-exists overwrite")
 }
 
-// refusal converts a permanent backend error to source.not_removed. err may be nil.
+// refusal reports a permanent failure to remove or archive a source as source.not_removed, with what as the message
+// prefix. Temporary errors, login failures and errors that already describe the move are returned unchanged, as is nil.
 func refusal(what string, err error) error {
 	if err == nil {
 		return nil

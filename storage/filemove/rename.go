@@ -55,8 +55,8 @@ func PlanRename(ctx context.Context, from, to File, replace bool, sums ...conten
 	return &info, nil
 }
 
-// lstat describes a file or folder without following a link. It returns the zero value for a name that a
-// listing omits.
+// lstat returns information about a file or folder without following symbolic links. If it has to fall back to a folder
+// listing and the name is not listed, it returns the zero value.
 func (f File) lstat(ctx context.Context) (backend.Info, error) {
 	if describer, ok := f.Backend.(backend.LinkDescriber); ok {
 		return describer.Lstat(ctx, f.At)
@@ -75,8 +75,8 @@ func (f File) lstat(ctx context.Context) (backend.Info, error) {
 	return backend.Info{}, nil
 }
 
-// IsFolder reports whether f is known to be an existing folder, other than a symbolic link or the root or home folder
-// of its disk or server.
+// IsFolder reports whether f is known to be an existing folder. It returns false for symbolic links and for the root or
+// home folder of a disk or server.
 func IsFolder(ctx context.Context, f File) (bool, error) {
 	if path := f.At.Path(); path == "/" || path == "/~/" || path == "" {
 		return false, nil
@@ -85,7 +85,8 @@ func IsFolder(ctx context.Context, f File) (bool, error) {
 	return err == nil && info.Dir, unlessRefusal(err)
 }
 
-// unlessRefusal returns err if it is temporary or a login failure, and nil otherwise.
+// unlessRefusal ignores an error that means that the server rejected the request. It returns err only if it is
+// temporary or a login failure.
 func unlessRefusal(err error) error {
 	if isTemporary(err) || errcode.Has(err, errcode.Login) {
 		return err
@@ -135,8 +136,8 @@ func renameOver(ctx context.Context, from, to File) error {
 	return mover.Replace(ctx, from.At, to.Backend, to.At)
 }
 
-// mayBeOneFile reports whether two versions on the disk or server of f may belong to one file: they agree in
-// all attributes that a rename preserves.
+// mayBeOneFile reports whether a and b, which are on the same disk or server as f, could describe the same file. That
+// is the case if they agree in all attributes that a rename preserves.
 func (f File) mayBeOneFile(a, b *content.Version) bool {
 	if f.At.Scheme().IsLocal() && a.Kind == content.Regular && a.ETag != "" && b.ETag != "" && !backend.SameFile(a.ETag, b.ETag) {
 		return false
@@ -144,8 +145,9 @@ func (f File) mayBeOneFile(a, b *content.Version) bool {
 	return a.EqualAfterRename(b)
 }
 
-// IsRenamed reports whether an interrupted [Rename] moved the planned version. If so, it syncs a local destination
-// folder. It fails with source.changed if the file was moved and another file now has its old name.
+// IsRenamed reports whether an interrupted [Rename] of the given file version took effect. If so, and the destination
+// is local, it syncs the destination folder. It fails with source.changed if the file was moved and another file now
+// has its old name.
 func IsRenamed(ctx context.Context, from, to File, planned content.Version) (bool, error) {
 	there, err := to.stat(ctx, planned.Kind)
 	if there == nil || !to.mayBeOneFile(&planned, there) {

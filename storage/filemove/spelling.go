@@ -15,7 +15,7 @@ func SameName(ctx context.Context, folder File, name, other string) (bool, error
 	if err := writeMarker(ctx, marker, backend.CompleteOptions{Token: token, Replace: true}); err != nil {
 		return false, err
 	}
-	// Ignore the error, because a leftover marker loses no data.
+	// Ignore the error, because a leftover marker file cannot cause data loss.
 	defer func() { _ = removeMarker(ctx, marker) }()
 
 	found, err := isMarker(ctx, folder.below(markerName(token, other)))

@@ -14,18 +14,18 @@ import (
 	"godwit/transfer/content"
 )
 
-// testUpload is an object under construction: its planned content, and the parts that are stored.
+// testUpload is a multipart upload in progress. It holds the content to upload and the parts stored so far.
 type testUpload struct {
 	f     ObjectFixture
 	up    backend.Upload
 	token string
-	// content is the planned content of each part; parts are the stored ones.
+	// content holds the data for each part, and parts lists the parts stored so far.
 	content []string
 	parts   []backend.Part
 }
 
-// newTestUpload plans an object with a number of parts. All parts but the last have the store's
-// minimum size, and at least 64 KiB; the last part is shorter. The content is different each time.
+// newTestUpload prepares an upload with the given number of parts and random content. All parts but the last are just
+// over the store's minimum size or 64 KiB, whichever is larger; the last part is shorter.
 func newTestUpload(f ObjectFixture, name string, parts int) *testUpload {
 	b := &testUpload{f: f, up: backend.Upload{Name: name}, token: "t-" + rand.Text()}
 	size := max(int(f.Store.Limits().MinPart), 64<<10) + 1
@@ -36,7 +36,7 @@ func newTestUpload(f ObjectFixture, name string, parts int) *testUpload {
 	return b
 }
 
-// begin begins an upload under a new name.
+// begin starts an upload with an unused object name.
 func begin(t *testing.T, f ObjectFixture, parts int) *testUpload {
 	t.Helper()
 	b := newTestUpload(f, f.NewName(t), parts)
@@ -57,7 +57,7 @@ func (b *testUpload) begin(t *testing.T) {
 	}
 }
 
-// pattern returns size bytes that are different each time.
+// pattern returns size bytes of data that differ on every call.
 func pattern(size int) string {
 	seed := rand.Text()
 	return strings.Repeat(seed, size/len(seed)+1)[:size]
@@ -111,7 +111,7 @@ func (b *testUpload) tryStore(t *testing.T, n int) error {
 	return nil
 }
 
-// recordPart stores a part in order, and replaces an older one with the same number.
+// recordPart adds part to the sorted list of stored parts, replacing any part with the same number.
 func (b *testUpload) recordPart(part backend.Part) {
 	b.parts = slices.DeleteFunc(b.parts, func(p backend.Part) bool { return p.Number == part.Number })
 	b.parts = append(b.parts, part)
@@ -187,5 +187,5 @@ func wantNoLeftovers(t *testing.T, f ObjectFixture) {
 	}
 }
 
-// modTime is a time every file system and header can hold.
+// modTime returns a time that every file system and HTTP header can represent exactly.
 func modTime() time.Time { return time.Date(2021, time.March, 4, 5, 6, 7, 0, time.UTC) }

@@ -37,7 +37,7 @@ func objectCompleteTwice(t *testing.T, f ObjectFixture) {
 	wantNoLeftovers(t, f)
 }
 
-// The owner died after it had completed the upload; the next one completes it again.
+// A node crashes after completing an upload, and the node that takes over completes it again.
 func objectCompleteElsewhere(t *testing.T, f ObjectFixture) {
 	for _, replace := range []bool{false, true} {
 		b := begin(t, f, 2)
@@ -93,7 +93,7 @@ func objectReplace(t *testing.T, f ObjectFixture) {
 	wantNoLeftovers(t, f)
 }
 
-// An upload with wrong options is refused; with the right ones it completes.
+// Completing an upload fails with the wrong options, and then succeeds with the right ones.
 func objectWrongFacts(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.storeAll(t)
@@ -148,7 +148,7 @@ func wholeCRC(parts []backend.Part) uint64 {
 	return crc
 }
 
-// A part was overwritten: the recorded one does not exist any more.
+// A part is overwritten, so completing the upload with the old part list must fail.
 func objectPartStale(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.storeAll(t)

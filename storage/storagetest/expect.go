@@ -20,7 +20,7 @@ func must[T any](value T, err error) func(t *testing.T) T {
 	}
 }
 
-// wantKind checks that err is a *storage.Error of this kind with an operation.
+// wantKind checks that err is a *storage.Error with the given kind and a non-empty Op.
 func wantKind(t *testing.T, err error, kind storage.Kind) {
 	t.Helper()
 	var e *storage.Error

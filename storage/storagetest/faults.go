@@ -11,10 +11,10 @@ import (
 	"godwit/storage"
 )
 
-// Op names a fallible call of a store.
+// Op identifies a store operation that can fail.
 type Op string
 
-// The calls that [Faults] counts, in the order of the contracts.
+// The store operations that [Faults] intercepts.
 const (
 	OpCreate    Op = "create"
 	OpSwap      Op = "swap"
@@ -36,7 +36,7 @@ const (
 	OpRemove    Op = "delete object"
 )
 
-// changes reports whether the call changes the store, so that its outcome can be unknown.
+// changes reports whether the operation modifies the store, and can therefore have an unknown outcome.
 func (op Op) changes() bool {
 	switch op {
 	case OpCreate, OpSwap, OpDelete, OpBegin, OpCommit, OpSync, OpComplete, OpPut, OpAbort, OpRemove:
@@ -45,36 +45,35 @@ func (op Op) changes() bool {
 	return false
 }
 
-// Call is one call about to be made.
+// Call describes a store call that is about to be made.
 type Call struct {
-	// Index counts all calls to all stores of one Faults, from 1.
+	// Index is the call's sequence number, starting at 1. It is shared by all stores wrapped by the same Faults.
 	Index int
 	Op    Op
 	// Name is the key, prefix or object name.
 	Name string
 }
 
-// Fault is what happens to a call. The zero Fault does nothing.
+// Fault describes a failure or delay to inject into a call. The zero Fault does nothing.
 type Fault struct {
 	// Kind is the error that the caller gets, or "" for none. A read-only call cannot have an
 	// unknown outcome, so for such a call ErrUnknown becomes ErrUnavailable.
 	Kind storage.Kind
-	// Executed lets the call happen before it is reported as failed; its real
-	// outcome is lost.
+	// Executed makes the call run before it is reported as failed. Its real result is discarded.
 	Executed bool
-	// Delay is how long the call waits before anything else.
+	// Delay is how long to wait before making the call.
 	Delay time.Duration
 	// Until, if not nil, blocks the call at its start until the channel is closed.
 	Until <-chan struct{}
 }
 
-// Refused is a call that the store refuses before it is executed (503).
+// Refused returns a Fault that rejects a call without executing it, like an HTTP 503.
 func Refused() Fault { return Fault{Kind: storage.ErrUnavailable} }
 
-// LostRequest is a call that is not executed, with an unknown outcome.
+// LostRequest returns a Fault that skips the call and reports an unknown outcome.
 func LostRequest() Fault { return Fault{Kind: storage.ErrUnknown} }
 
-// LostReply is a call that is executed, with an unknown outcome.
+// LostReply returns a Fault that executes the call but reports an unknown outcome.
 func LostReply() Fault { return Fault{Kind: storage.ErrUnknown, Executed: true} }
 
 // FailAt returns a hook that applies fault to the k-th call, counting from 1.
@@ -97,8 +96,8 @@ func FailOps(fault Fault, ops ...Op) func(Call) Fault {
 	}
 }
 
-// Faults wraps stores so that calls fail as Hook decides. All stores of one Faults share one
-// count. It is safe for concurrent use; waiting works in virtual time. Create one with [NewFaults].
+// Faults wraps stores to inject the failures chosen by Hook. All stores wrapped by the same Faults share one call
+// counter. It is safe for concurrent use and works with a fake clock. Create one with [NewFaults].
 type Faults struct {
 	// Hook returns the fault for each call before the call is made; nil means no faults. It is not
 	// called concurrently, and must not be changed after the first call.
@@ -110,8 +109,8 @@ type Faults struct {
 	calls []Call
 }
 
-// NewFaults returns faults with a hook, which may be nil. The test fails if the hook never returns a fault. For a hook
-// that only observes calls, t is nil.
+// NewFaults returns a Faults that uses the given hook, which may be nil. The test fails if the hook never returns a
+// fault. Pass a nil t if the hook only observes calls.
 func NewFaults(t testing.TB, hook func(Call) Fault) *Faults {
 	f := &Faults{Hook: hook}
 	f.hits = faulttest.ExpectField(t, &f.Hook)
@@ -125,7 +124,7 @@ func (f *Faults) Calls() []Call {
 	return slices.Clone(f.calls)
 }
 
-// decide counts a call and asks the hook.
+// decide records a call and returns the fault that the hook selects for it.
 func (f *Faults) decide(op Op, name string) Fault {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -159,14 +158,14 @@ func do[T any](ctx context.Context, f *Faults, op Op, name string, run func() (T
 	return none, fault.report(op, name, nil)
 }
 
-// act makes a call that returns only an error.
+// act is like do, for a call that returns only an error.
 func act(ctx context.Context, f *Faults, op Op, name string, run func() error) error {
 	_, err := do(ctx, f, op, name, func() (struct{}, error) { return struct{}{}, run() }, nil)
 	return err
 }
 
-// wait delays the call. If the context ends meanwhile, the call is not made, but the caller of a
-// write cannot know that.
+// wait delays the call. If the context is done in the meantime, the call is not made, but a write is still reported as
+// having an unknown outcome.
 func (fault Fault) wait(ctx context.Context, op Op, name string) error {
 	if fault.Delay > 0 {
 		timer := time.NewTimer(fault.Delay)

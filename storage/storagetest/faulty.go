@@ -81,7 +81,7 @@ func (o *faultyObjects) ContinuePart(ctx context.Context, up backend.Upload, beg
 	return o.writer(ctx, up, func() (backend.PartSink, error) { return o.os.ContinuePart(ctx, up, beginning, size) })
 }
 
-// writer wraps the writer that open returns.
+// writer calls open and wraps the resulting part writer with fault injection.
 func (o *faultyObjects) writer(ctx context.Context, up backend.Upload, open func() (backend.PartSink, error)) (backend.PartSink, error) {
 	return do(ctx, o.f, OpOpenPart, up.Name, func() (backend.PartSink, error) {
 		w, err := open()
@@ -136,7 +136,7 @@ func (o *faultyObjects) Open(ctx context.Context, req backend.Request) (*backend
 	}, func(resp *backend.Response) { _ = resp.Body.Close() })
 }
 
-// faultyWriter wraps a part writer. It keeps the context of OpenPart for ReadFrom, which has none.
+// faultyWriter wraps a part writer. It saves the context passed to OpenPart, because ReadFrom does not take one.
 type faultyWriter struct {
 	backend.PartSink
 	ctx  context.Context
@@ -144,7 +144,7 @@ type faultyWriter struct {
 	name string
 }
 
-// ReadFrom fails before it has read a byte, or after it has read all of them.
+// ReadFrom injects a failure either before reading any data or after reading all of it.
 func (w *faultyWriter) ReadFrom(r io.Reader) (int64, error) {
 	before := w.Len()
 	n, err := do(w.ctx, w.f, OpReadFrom, w.name, func() (int64, error) { return w.PartSink.ReadFrom(r) }, nil)

@@ -18,13 +18,13 @@ func ExFAT(t *testing.T) string {
 	return MountFUSE(t, "mount", "-t", "exfat-fuse", "-o", "loop", formatted(t, "mkfs.exfat"))
 }
 
-// NTFS returns an empty folder on NTFS, with the rules that Windows has for names. See [MountFUSE].
+// NTFS returns an empty folder on NTFS that enforces the Windows file name rules. See [MountFUSE].
 func NTFS(t *testing.T) string {
 	t.Helper()
 	return MountFUSE(t, "ntfs-3g", "-o", "windows_names", formatted(t, "mkntfs", "--fast", "--force"))
 }
 
-// formatted returns the image of a disk that a program has formatted.
+// formatted creates a disk image, formats it with the given program, and returns its path.
 func formatted(t *testing.T, program string, args ...string) string {
 	t.Helper()
 	image := filepath.Join(speedtest.MemoryDir(t), "image")
@@ -40,8 +40,8 @@ func formatted(t *testing.T, program string, args ...string) string {
 	return image
 }
 
-// MountFUSE runs a program with a new folder as its last argument, and returns that folder once the program has
-// mounted something there. It skips the test where FUSE cannot be mounted. The mount ends with the test.
+// MountFUSE runs a program with a new folder as its last argument, and returns that folder once the program has mounted
+// a file system on it. It skips the test if FUSE is unavailable. The folder is unmounted when the test ends.
 func MountFUSE(t *testing.T, program string, args ...string) string {
 	t.Helper()
 	if os.Geteuid() != 0 {

@@ -17,7 +17,7 @@ import (
 // works inside testing/synctest. It is safe for use by several goroutines.
 type Memory struct {
 	mu sync.Mutex
-	// writes counts all writes and makes the versions, guarded by mu.
+	// writes counts all writes and is used to generate versions. It is guarded by mu.
 	writes uint64
 	// records is guarded by mu; bodies in it are never changed.
 	records map[string]storage.Record
@@ -59,7 +59,7 @@ func (m *Memory) CompareAndSwap(ctx context.Context, key string, body []byte, ol
 	return m.put(key, body), nil
 }
 
-// put stores a copy of body; mu is held.
+// put stores a copy of body. The caller must hold mu.
 func (m *Memory) put(key string, body []byte) storage.Version {
 	m.writes++
 	version := storage.Version(strconv.FormatUint(m.writes, 16))
@@ -148,7 +148,7 @@ func checkKey(ctx context.Context, op, key string) error {
 	return nil
 }
 
-// Snapshot returns a function that undoes all later writes, as a failover to a replica does.
+// Snapshot returns a function that reverts the store to its current state, simulating a failover to a stale replica.
 func (m *Memory) Snapshot() (restore func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -11,11 +11,11 @@ import (
 	"godwit/storage/backend"
 )
 
-// ObjectFixture is an implementation to test in [Objects].
+// ObjectFixture describes a store implementation to be tested by [Objects].
 type ObjectFixture struct {
 	// Store is the store under test.
 	Store backend.PartWriter
-	// Second is another instance for the same objects, as in another process.
+	// Second is a separate client for the same store, which simulates another process.
 	Second backend.PartWriter
 	// NewName returns an unused object name.
 	NewName func(t *testing.T) string
@@ -125,13 +125,12 @@ func objectInvisible(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 }
 
-// A begin with an unknown outcome is repeated, by this owner or the next; one upload remains, and
-// it works.
+// Retrying a Begin whose outcome is unknown, on the same node or another one, must leave a single working upload.
 func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	since := time.Now().Add(-time.Second)
 	b := begin(t, f, 1)
-	// The upload has no parts, because a caller whose Begin had an unknown outcome lacks the id
-	// that is needed to store any.
+	// The upload has no parts yet, because a caller that never got the response to Begin does not have the upload ID
+	// needed to store any.
 	for _, store := range []backend.PartWriter{f.Store, f.Second} {
 		b.up = must(store.Begin(t.Context(), At(b.up.Name), backend.BeginOptions{
 			Token: b.token,
@@ -146,7 +145,7 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 	wantNoLeftovers(t, f)
 
-	// Retry without an earlier begin is a plain begin.
+	// Setting Retry without an earlier Begin simply starts a new upload.
 	fresh := newTestUpload(f, f.NewName(t), 1)
 	fresh.up = must(f.Store.Begin(t.Context(), At(fresh.up.Name), backend.BeginOptions{
 		Token: fresh.token,
@@ -160,8 +159,7 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	wantNoLeftovers(t, f)
 }
 
-// Two attempts for the same name never mix, and a retried Begin of one attempt does not affect the
-// other.
+// Two uploads to the same name must stay independent, and retrying Begin for one must not affect the other.
 func objectTwoAttempts(t *testing.T, f ObjectFixture) {
 	first := begin(t, f, 2)
 	first.store(t, 0)
@@ -293,8 +291,8 @@ func objectOpen(t *testing.T, f ObjectFixture) {
 	wantKind(t, err, storage.ErrInvalid)
 }
 
-// objectDelete deletes a published object twice, from two instances, and checks that nothing else
-// is removed and the name can be used again.
+// objectDelete deletes an object twice, using two clients, and checks that nothing else is removed and that the name
+// can be reused.
 func objectDelete(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.storeAll(t)

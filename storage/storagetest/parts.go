@@ -36,7 +36,7 @@ func objectPartAgain(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 }
 
-// A part that was committed before it was complete can be continued by any process.
+// Any process can resume a part that was committed before it was complete.
 func objectPartContinued(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.store(t, 1)
@@ -70,8 +70,8 @@ func objectPartContinued(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 }
 
-// An error of the source does not affect the writer: it keeps the bytes before the error, and
-// another source continues.
+// A read error from the source does not break the writer: it keeps the bytes read so far, and can continue from another
+// reader.
 func objectFailingSource(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 1)
 	whole := b.content[0]
@@ -87,7 +87,7 @@ func objectFailingSource(t *testing.T, f ObjectFixture) {
 		}
 	}
 	wantBuffered(t, f, w, whole[:w.Len()])
-	// A source that ends without an error does not end the part either.
+	// Reaching EOF on the source does not finish the part either.
 	if n, err := w.ReadFrom(strings.NewReader("")); n != 0 || err != nil {
 		t.Fatalf("nothing: %d, %v", n, err)
 	}
@@ -146,8 +146,8 @@ func objectPartDiscarded(t *testing.T, f ObjectFixture) {
 	wantNoLeftovers(t, f)
 }
 
-// A commit whose reply was lost is repeated, by the same writer or by a new
-// one with the same bytes.
+// If the response to a commit is lost, the commit can be repeated, either by the same writer or by a new writer with
+// the same data.
 func objectCommitTwice(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 1)
 	w := must(f.Store.OpenPart(t.Context(), b.up, 1, 0, b.size()))(t)
@@ -232,7 +232,7 @@ func objectDamaged(t *testing.T, f ObjectFixture) {
 	b.storeAll(t)
 	f.Damage(t, b.up, b.parts[1])
 	wantParts(t, must(f.Second.ListParts(t.Context(), b.up))(t), []backend.Part{b.parts[0], b.parts[2]})
-	// With Check, another process verifies the parts before it publishes them, and fails.
+	// With the Check option, Complete verifies the parts first, so it must detect the damaged part and fail.
 	opts := b.options()
 	opts.Check = true
 	_, err := f.Second.Complete(t.Context(), b.up, b.parts, opts)
@@ -260,8 +260,7 @@ func objectReadBack(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 }
 
-// The size is found out at the end, when the last part turns out shorter than
-// it was announced.
+// The total size is not known in advance, and the last part turns out to be shorter than declared.
 func objectUnknownSize(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, f.NewName(t), 3)
 	b.up = must(f.Store.Begin(t.Context(), At(b.up.Name), backend.BeginOptions{

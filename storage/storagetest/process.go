@@ -12,14 +12,14 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// Environment variables of a test binary that was started by [Process].
+// Environment variables that [Process] sets for the child test binary.
 const (
 	roleEnv = "STORAGE_TEST_ROLE"
 	rootEnv = "STORAGE_TEST_ROOT"
 )
 
-// Main runs the tests of a package that has a TestRole. A process that was started
-// by [Process] runs that test only.
+// Main runs the tests of a package that defines TestRole. In a child process started by [Process], it runs only that
+// test.
 func Main(m *testing.M) {
 	if os.Getenv(roleEnv) != "" {
 		os.Args = []string{os.Args[0], "-test.run=^TestRole$", "-test.v"}
@@ -27,8 +27,8 @@ func Main(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Role returns the arguments that were passed to [Process], for TestRole. In other processes it
-// skips the test.
+// Role returns the arguments that the parent test passed to [Process]. It is called from TestRole, and skips the test
+// unless it is running in such a child process.
 func Role(t *testing.T) (role, root string) {
 	role = os.Getenv(roleEnv)
 	if role == "" {
@@ -37,16 +37,16 @@ func Role(t *testing.T) (role, root string) {
 	return role, os.Getenv(rootEnv)
 }
 
-// Process returns the command that runs the package's TestRole in another process, with a role and
-// a folder.
+// Process returns a command that runs the package's TestRole in a child process, passing it the given role name and
+// folder.
 func Process(role, root string) *exec.Cmd {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), roleEnv+"="+role, rootEnv+"="+root)
 	return cmd
 }
 
-// KillAfter starts a process and kills it with SIGKILL once it has printed acks lines that begin
-// with "ack ". It returns the rest of the last such line. The process may also kill itself earlier.
+// KillAfter starts a process and kills it with SIGKILL once it has printed the given number of lines that begin with
+// "ack ". It returns the text after that prefix on the last such line. The process may also kill itself earlier.
 func KillAfter(t *testing.T, cmd *exec.Cmd, acks int) (last string) {
 	t.Helper()
 	speedtest.Slow(t)

@@ -8,14 +8,14 @@ import (
 	"godwit/storage/backend"
 )
 
-// put publishes the content of a planned object of one part.
+// put uploads the content of a single-part test object with one call to Put.
 func (b *testUpload) put(t *testing.T, store backend.PartWriter, opts backend.CompleteOptions) (backend.Info, error) {
 	t.Helper()
 	return store.Put(t.Context(), At(b.up.Name), []byte(b.content[0]), opts)
 }
 
-// objectPut repeats a Put in the same instance of the store, as after a lost response, and in
-// another instance, as after a crash, which also loses the content.
+// objectPut checks that Put can be retried, both by the same client, as after a lost response, and by another client
+// that may no longer have the content, as after a crash.
 func objectPut(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, f.NewName(t), 1)
 	opts := b.options()
@@ -55,7 +55,7 @@ func objectPutExists(t *testing.T, f ObjectFixture) {
 	wantNoLeftovers(t, f)
 }
 
-// objectPutRace puts several objects under one name concurrently. Exactly one remains, intact.
+// objectPutRace writes several objects to the same name concurrently, and checks that exactly one remains, intact.
 func objectPutRace(t *testing.T, f ObjectFixture) {
 	name := f.NewName(t)
 	objects := make([]*testUpload, 4)

@@ -14,7 +14,7 @@ import (
 // racers is how many goroutines compete for one key.
 const racers = 32
 
-// recordProbe runs the probe that a node runs at its start, with its races.
+// recordProbe runs the store checks that a node performs at startup, including their concurrent writes.
 func recordProbe(t *testing.T, rs storage.RecordStore) {
 	for range 5 {
 		if report := probe.RecordsQuick(t.Context(), rs, "probe"); !report.Safe {
@@ -45,8 +45,8 @@ func recordCounter(t *testing.T, rs storage.RecordStore) {
 	}
 }
 
-// increment adds one to key "n", and retries when another writer was faster. The writer's name
-// makes every body unique.
+// increment adds one to the value of key "n", retrying on conflicts with other writers. It includes the writer's name
+// to make every body unique.
 func increment(t *testing.T, rs storage.RecordStore, writer string) error {
 	for {
 		rec, err := rs.Get(t.Context(), "n")
@@ -73,8 +73,8 @@ func count(t *testing.T, rec storage.Record) int {
 	return n
 }
 
-// recordCreateDeleteRace creates and deletes one key concurrently. The creator must find its own
-// body until it has deleted it.
+// recordCreateDeleteRace has several goroutines create and delete the same key. Whichever one creates the key must read
+// back its own value until it deletes it.
 func recordCreateDeleteRace(t *testing.T, rs storage.RecordStore) {
 	var wg sync.WaitGroup
 	for racer := range 8 {
@@ -101,8 +101,8 @@ func recordCreateDeleteRace(t *testing.T, rs storage.RecordStore) {
 	wg.Wait()
 }
 
-// writeSettled writes as the contract demands: an uncertain outcome is settled, and a write that
-// was not executed is repeated.
+// writeSettled performs a conditional write the way callers are required to: it resolves an unknown outcome with
+// Settle, and retries a write that was not applied.
 func writeSettled(t *testing.T, rs storage.RecordStore, key, body string, old storage.Version) (storage.Version, error) {
 	for {
 		var version storage.Version

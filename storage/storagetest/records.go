@@ -12,8 +12,8 @@ import (
 	"godwit/storage"
 )
 
-// Records runs the conformance suite of [storage.RecordStore]. Each subtest
-// calls open, which returns a store that holds nothing yet.
+// Records runs the conformance suite for [storage.RecordStore]. Each subtest calls open, which must return an empty
+// store.
 func Records(t *testing.T, open func(t *testing.T) storage.RecordStore) {
 	for _, test := range []struct {
 		name string
@@ -200,8 +200,7 @@ func recordListVersions(t *testing.T, rs storage.RecordStore) {
 	}
 }
 
-// The order is that of the whole key's bytes: '-' and '.' sort before '/', and
-// '0' after it.
+// Keys are sorted bytewise, not by path segment: '-' and '.' sort before '/', and '0' after it.
 func recordListOrder(t *testing.T, rs storage.RecordStore) {
 	keys := []string{"b/a-b", "b/a.b", "b/a/x", "b/a/y/z", "b/a0", "b/aa", "b/B", "b/_", "b/z/1", "c"}
 	for i := range keys {
@@ -266,7 +265,8 @@ func recordEndedContext(t *testing.T, rs storage.RecordStore) {
 	}
 }
 
-// A write that succeeded although it returned an error is recognised, and one that failed is not.
+// Settle must recognize a write that was applied despite returning an error, and must not accept one that really
+// failed.
 func recordSettle(t *testing.T, rs storage.RecordStore) {
 	ctx := t.Context()
 	v1 := must(rs.Create(ctx, "k", []byte("mine")))(t)

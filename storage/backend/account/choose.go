@@ -16,14 +16,15 @@ type wish struct {
 	site string
 }
 
-// choice is the account selected for a wish.
+// choice holds the server and credentials selected for a location.
 type choice struct {
 	Settings
 	// restricted is true if the egress rules apply, because a client of the service specified the server.
 	restricted bool
 }
 
-// errNoCommand is the only temporary error that choose returns.
+// errNoCommand indicates that the command that supplied a transfer's settings is no longer running. It is the only
+// temporary error that choose returns.
 var errNoCommand = errors.New("transfer settings are not available from any running command; run the original command again")
 
 // choose selects the server and credentials for w. The environment's secret and the service's token are only ever sent
@@ -47,7 +48,7 @@ func (c *Config) choose(w wish) (choice, error) {
 		w.Endpoint = env.Settings.Endpoint
 	}
 
-	// A secret can specify its own token server, so it is restricted too.
+	// Apply the egress rules to client-supplied secrets too, because a secret can name its own token server.
 	chosen := choice{Settings: w.Settings, restricted: !c.Personal && (named || w.Secret != "")}
 	ownServer := w.Endpoint == env.Settings.Endpoint && (c.Personal || w.authorities == "")
 	switch {

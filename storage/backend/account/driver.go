@@ -18,11 +18,14 @@ type Config struct {
 	Provider Provider
 	// Pool provides the buffers for parts.
 	Pool *backend.BufferPool
-	// Environment is nil if the command is not running, in which case jobs that need it wait.
+	// Environment holds the store settings from the environment. It is nil if the command that supplied them is no
+	// longer running, in which case jobs that need them wait.
 	Environment *Environment
-	// FindToken calls Provider.FindToken in the process that supplied Environment.
+	// FindToken obtains an access token from the default credential chain. It runs Provider.FindToken in the process
+	// that supplied Environment, which may not be this one.
 	FindToken func(context.Context) (Token, error)
-	// Personal is true if the environment belongs to the same user who specifies the endpoints.
+	// Personal is true if the environment and the requested endpoints come from the same user, unlike on a shared
+	// service.
 	Personal bool
 	// NoIdentity prevents the environment's credentials from being used.
 	NoIdentity bool
@@ -51,7 +54,7 @@ func Driver[C any](cfg Config, open func(Login) (C, error), bind func(Binding[C]
 	}
 }
 
-// Binding ties a backend to its location's guard and account.
+// Binding gives a backend access to the client and access checks for its location.
 type Binding[C any] struct {
 	clients  *clients[C]
 	guard    backend.Guard

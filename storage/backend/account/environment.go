@@ -16,7 +16,7 @@ import (
 // Environment holds the store settings found in a process's environment variables. A command sends it to the node it
 // attaches to.
 type Environment struct {
-	// Settings is complete, unless Problem holds an error message.
+	// Settings holds the validated settings. If they could not be determined, Problem holds the error message.
 	Settings Settings
 	Problem  string
 	// Identity is a hash of the variables that select the credentials.
@@ -55,6 +55,6 @@ func (p Provider) identity() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", variables)))
 }
 
-// Site returns the endpoint to record with a new job. If there is none, it returns a placeholder that keeps the job
-// from running later against a server that was never recorded.
+// Site returns the endpoint to record in a new job, which ties the job to that server. If no endpoint is configured, it
+// returns a placeholder, so that the job cannot later run against a server that is configured afterwards.
 func (e *Environment) Site() string { return cmp.Or(e.Settings.Endpoint, "no account") }

@@ -15,7 +15,7 @@ import (
 
 // Provider describes a kind of object store.
 type Provider struct {
-	// Scheme is the store's name in the scheme table.
+	// Scheme is the store's URL scheme, such as "az" or "gs".
 	Scheme string
 	// FromEnvironment reads this process's environment variables. It runs on every startup, so it must not access files
 	// or the network. Its error is reported only when the settings are needed.
@@ -31,7 +31,7 @@ type Provider struct {
 	// FindToken runs the default credential chain of this process. An error is permanent unless it is a
 	// temporary [*TokenError].
 	FindToken func(ctx context.Context) (Token, error)
-	// Driver calls [Driver] with the backend's constructors.
+	// Driver returns the store's backend driver. Implementations call [Driver] with their own constructors.
 	Driver func(Config) backend.Driver
 }
 
@@ -67,8 +67,8 @@ func (p Provider) CompleteRemote(r remote.Remote) (remote.Remote, *errcode.Error
 	return r.Normalize()
 }
 
-// ChangeRemote applies a change to a completed remote. If the user changes and the endpoint is still the one derived
-// from the old user, the endpoint is cleared so that it is derived again.
+// ChangeRemote returns r with change applied. If the user name changes and the endpoint was derived from the old name,
+// the endpoint is cleared so that it will be derived again.
 func (p Provider) ChangeRemote(r remote.Remote, change func(*remote.Remote)) remote.Remote {
 	user := r.User
 	derived, err := p.Complete(Settings{User: user})

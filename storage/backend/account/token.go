@@ -22,19 +22,20 @@ type Token struct {
 type TokenError struct {
 	Message   string
 	Temporary bool
-	// Busy is true if the temporary error was a response from the token service.
+	// Busy is true if the token service responded with a temporary error.
 	Busy bool
-	// Missing is true if no token source was found. The error is temporary if an earlier lookup succeeded, because a
-	// machine's token service cannot be detected while it restarts.
+	// Missing is true if no token source was found. If an earlier lookup succeeded, the error is considered temporary,
+	// because the machine's token service may just be restarting.
 	Missing bool
-	// cause is backend.ErrLapsed, backend.ErrMaybeLapsed or nil.
+	// cause is backend.ErrLapsed if the credentials have expired, backend.ErrMaybeLapsed if they may have, and
+	// otherwise nil.
 	cause error
 }
 
 func (e *TokenError) Error() string { return e.Message }
 
-// Is matches backend.ErrBusy and the error's cause, so that commands wait for a busy token service as they do for a
-// busy store, and long-retry jobs wait for a new login.
+// Is reports whether e matches backend.ErrBusy or its underlying cause. This lets commands wait for a busy token
+// service as they would for a busy store, and lets jobs with a long retry period wait for the user to log in again.
 func (e *TokenError) Is(target error) bool {
 	return (e.Busy && target == backend.ErrBusy) || errors.Is(e.cause, target)
 }

@@ -82,8 +82,9 @@ func (o object) describe(ctx context.Context) (d content.Object, err error) {
 	return d, nil
 }
 
-// spellings maps the blob's lowercased metadata names to their stored spelling. It returns nil if the blob is not
-// listed. It parses a raw listing, because net/http and the SDK both change the case of the names.
+// spellings returns a map from the blob's lowercased metadata names to the names as they are stored. It reads them from
+// the raw XML of a listing, because net/http and the SDK both change their case. It returns nil if the blob is not
+// listed.
 func (o object) spellings(ctx context.Context) (map[string]string, error) {
 	containerName, key, _ := strings.Cut(o.name, "/")
 	opts := &container.ListBlobsFlatOptions{Include: container.ListBlobsInclude{Metadata: true}, Prefix: &key, MaxResults: new(int32(1))}

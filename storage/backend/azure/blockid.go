@@ -33,14 +33,16 @@ const (
 const (
 	maxIDLength = 64
 	minIDLength = 6
-	// minSingleIDLength is the minimum for a single-block blob, whose ID can be just a hash.
+	// minSingleIDLength is the minimum ID length for a blob that consists of one block. It is lower because that ID
+	// does not have to be distinguished from those of other parts.
 	minSingleIDLength = 3
 )
 
-// sentTag returns the ETag of a part that was sent with a checksum.
+// sentTag returns the ETag for an uploaded part. Azure blocks have no ETags, so it is derived from the part's checksum.
 func sentTag(crc uint64) string { return fmt.Sprintf("00%016x", crc) }
 
-// copiedTag returns the ETag of a part created by a server-side copy.
+// copiedTag returns the ETag for a part created by a server-side copy. Azure blocks have no ETags, so it is derived
+// from the URL and ETag of the source.
 func copiedTag(from backend.CopySource) string {
 	return fmt.Sprintf("01%016x", crc64nvme.Checksum([]byte(from.URL+from.ETag)))
 }
@@ -55,7 +57,8 @@ type blockIDs struct {
 	scope string
 }
 
-// suffice reports whether the IDs are long enough for a blob of the given size, which may be unknown.
+// suffice reports whether block IDs of this length can be used to upload a blob of the given size. A blob with several
+// blocks, or of unknown size, needs longer IDs than a blob with one.
 func (ids blockIDs) suffice(size int64) bool {
 	if size > 0 && size <= preferredBlock {
 		return ids.length >= minSingleIDLength
@@ -78,7 +81,8 @@ func idsOf(up backend.Upload) (blockIDs, error) {
 	return blockIDs{token: token, length: length, scope: scope}, nil
 }
 
-// of returns the base64 block ID for part. If the ID is too short to hold the fields, it holds their hash.
+// of returns the base64-encoded block ID for part. If IDs are too short to hold all of the part's fields, a hash of the
+// fields is used instead.
 func (ids blockIDs) of(part backend.Part) string {
 	id := make([]byte, maxIDLength)
 	attempt := sha256.Sum256([]byte(ids.token))
@@ -97,8 +101,8 @@ func (ids blockIDs) of(part backend.Part) string {
 	return base64.StdEncoding.EncodeToString(id[:ids.length])
 }
 
-// parse decodes the part from a block's ID and reports whether the block belongs to this attempt. It ignores
-// ids.length.
+// parse decodes the part number, offset and ETag from a block's ID, and reports whether the block belongs to this
+// upload attempt. The length of the ID need not match ids.length.
 func (ids blockIDs) parse(block *blockblob.Block) (part backend.Part, ours bool) {
 	id := rawID(block)
 	if len(id) < idLength || len(id) > maxIDLength {

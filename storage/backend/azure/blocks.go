@@ -22,9 +22,10 @@ import (
 
 const (
 	maxBlock = 4000 << 20
-	// maxParts is a fifth of Azure's limit, because a transfer's record lists every part.
+	// maxParts is limited to a fifth of Azure's maximum, because every part is listed in the transfer's record.
 	maxParts = 10000
-	// preferredBlock is small, because an interruption loses the block in flight on each connection.
+	// preferredBlock is the preferred block size. It is small because an interruption loses one in-flight block per
+	// connection.
 	preferredBlock = 5 << 20
 )
 
@@ -42,7 +43,8 @@ func (*Backend) Limits() backend.Limits {
 	}
 }
 
-// Begin implements [backend.PartWriter]. It does not modify anything on the server.
+// Begin implements [backend.PartWriter]. Azure needs no request to start an upload, so Begin only chooses the block IDs
+// and changes nothing on the server.
 func (b *Backend) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (_ backend.Upload, err error) {
 	defer backend.Convert(&err)
 	ctx, o, err := b.permit(ctx, backend.Change, at.URL())
@@ -74,8 +76,8 @@ func (o object) newIDs(ctx context.Context, token, scope string) (blockIDs, erro
 	return ids, nil
 }
 
-// blockedError returns the error for a blob whose existing uncommitted blocks have IDs that are too short. Discarding
-// them is left to the user, because it deletes the blob or creates an empty one.
+// blockedError returns the error for a blob that has uncommitted blocks whose IDs are too short for godwit to use. The
+// user must discard them, because doing so deletes the blob or creates an empty one.
 func (o object) blockedError(ctx context.Context) error {
 	advice := "use another name, or rename the existing blob first"
 	switch _, err := o.head(ctx); {

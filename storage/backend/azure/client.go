@@ -117,12 +117,13 @@ type exchange struct {
 	header http.Header
 	// document, if not nil, receives a copy of the response body as it is read.
 	document io.Writer
-	// repeat is set if the server rejected the request and it should be resent with the updated correction.
+	// repeat is set if the server rejected the request and it should be resent with a new token or API version.
 	repeat bool
 	correction
 }
 
-// correction records the adjustments made to a request since the server first rejected it.
+// correction records how a request was changed after the server rejected it: whether it got a new token, and which API
+// version it uses.
 type correction struct {
 	newToken bool
 	// version is an index into apiVersions.
@@ -134,7 +135,7 @@ type exchangeKey struct{}
 // exchangeOf returns the exchange stored in a [request]'s context.
 func exchangeOf(ctx context.Context) *exchange { return ctx.Value(exchangeKey{}).(*exchange) }
 
-// A request makes one SDK call.
+// A request is a function that makes a single SDK call.
 type request func(context.Context) error
 
 // errorOf discards a call's result and returns its error.
@@ -156,7 +157,7 @@ func attempt(ctx context.Context, op, name string, payload *objstore.Payload, do
 	return x.header, nil
 }
 
-// once is like attempt, but takes a timeout and no payload.
+// once is like attempt, but applies a timeout and sends no payload.
 func once(ctx context.Context, op, name string, timeout time.Duration, do request) (http.Header, error) {
 	ctx, cancel := hostgate.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -210,8 +211,8 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// correct prepares to resend a request whose token or API version was rejected. It returns the error for the rejected
-// request.
+// correct handles a request that the server rejected. If a new token or an older API version may help, it marks x so
+// that the request is sent again. It returns the error to report for this attempt.
 func (c *client) correct(x *exchange, req *http.Request, refusal *responseError) error {
 	switch {
 	case errors.Is(refusal, backend.ErrMaybeLapsed) && c.hasWorked.Load():

@@ -59,8 +59,9 @@ func (b *Backend) Put(ctx context.Context, at backend.Location, data []byte, opt
 	return info, err
 }
 
-// putAsBlock is Put's fallback for a name with uncommitted blocks, which Azurite mistakes for an existing blob. Any ID
-// length works, because the blob has a single block and an MD5.
+// putAsBlock uploads data as a single block. Put falls back to it if the name has uncommitted blocks, which the Azurite
+// emulator mistakes for an existing blob. A block ID of any length will do, because the blob has only one block and is
+// verified by its MD5.
 func (b *Backend) putAsBlock(ctx context.Context, o object, data []byte, opts backend.CompleteOptions, md5Sum []byte) (backend.Info, error) {
 	ids, err := o.newIDs(ctx, opts.Token, opts.Inherited.Key)
 	if err != nil {
@@ -93,9 +94,9 @@ func (b *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if len(parts) > 1 && ids.length < minIDLength { // IDs this short could collide
 		return backend.Info{}, o.blockedError(ctx)
 	}
-	// Check whether the blob was already committed, because the server would accept the same block list again and
-	// create a new version. Without a checksum, the token is trusted only if opts.Check indicates that the caller is
-	// resuming.
+	// An earlier attempt may have committed the blob already. Check first, because the server would accept the same
+	// block list again and create a new version. Without a checksum, the only evidence is a matching upload token,
+	// which is trusted only if the caller is resuming (opts.Check).
 	if opts.Replace && (opts.Check || !opts.NoCRC64) {
 		if info, err := o.confirm(ctx, opts, nil, backend.ErrNoUpload); err == nil {
 			return info, nil

@@ -72,7 +72,8 @@ func (o object) stat(ctx context.Context) (backend.Info, error) {
 	return info, err
 }
 
-// statReadable is like stat, but fails for the target of an unfinished copy.
+// statReadable is like stat, but fails if the blob has no usable content because another program's server-side copy
+// into it has not completed.
 func (o object) statReadable(ctx context.Context) (backend.Info, error) {
 	header, err := o.head(ctx)
 	if err != nil {
@@ -134,9 +135,9 @@ func (o object) open(ctx context.Context, offset, length int64) (io.ReadCloser, 
 	return stream, info, nil
 }
 
-// addCRC computes the CRC-64 of a blob that godwit uploaded in blocks, from the checksums in its block IDs. Azure
-// stores no checksum for such a blob, but it verified each block's on upload. Unlike metadata, block IDs cannot go
-// stale when another tool replaces the content.
+// addCRC computes the CRC-64 of a blob that godwit uploaded in blocks by combining the checksums encoded in its block
+// IDs. Azure stores no checksum for such a blob, but it verified each block's checksum during the upload. Unlike
+// metadata, block IDs cannot go stale when another tool replaces the content.
 func (o object) addCRC(ctx context.Context, info *backend.Info) error {
 	if info.Token == "" || info.Checksum.Algorithm != "" {
 		return nil

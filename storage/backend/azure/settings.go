@@ -93,7 +93,7 @@ type secret struct {
 	principal principal
 }
 
-// principal is a service principal, as "az ad sp create-for-rbac" prints it.
+// principal holds a service principal's credentials in the format printed by "az ad sp create-for-rbac".
 type principal struct{ AppID, Password, Tenant string }
 
 var errSecret = errors.New("invalid secret: expected an account key, SAS token, SAS URL, connection " +

@@ -33,9 +33,9 @@ func findToken(ctx context.Context) (account.Token, error) {
 // lastToken holds the token most recently returned by uncachedToken.
 var lastToken atomic.Value
 
-// uncachedToken gets a token, bypassing the SDK's process-wide cache for managed identities. Only a request with claims
-// bypasses that cache. Other credential types reject such requests, so one is sent only if the SDK returns the same
-// token as last time.
+// uncachedToken gets a token, bypassing the SDK's process-wide cache for managed identities. The only way to bypass
+// that cache is to include claims in the request. Other credential types reject claims, so they are sent only if a
+// plain request returns the same token as last time.
 func uncachedToken(ctx context.Context, credential azcore.TokenCredential) (account.Token, error) {
 	token, err := getToken(ctx, credential, "")
 	if err != nil {

@@ -30,8 +30,9 @@ func copyStateOf(header http.Header, size int64) copyState {
 	}
 }
 
-// unfinished reports whether the blob is missing the copied content. The status alone is not enough, because an append
-// blob keeps its failed status after a program appends to it.
+// unfinished reports whether the blob lacks its content because the server-side copy that created it is pending, failed
+// or was aborted. A failed status alone does not prove that, because an append blob keeps the status even after a
+// program has appended data to it.
 func (s copyState) unfinished() bool {
 	switch s.status {
 	case blob.CopyStatusTypePending:

@@ -10,8 +10,8 @@ import (
 // versionHeader is lowercase to match the SDK's non-canonical header key.
 const versionHeader = "x-ms-version"
 
-// apiVersions lists the API versions to try, in order: the SDK's default, the first with the Cold tier, and those of
-// Azure Stack Hub.
+// apiVersions lists the API versions to try, in order: the SDK's default, the first version that supports the Cold
+// tier, and the versions supported by Azure Stack Hub.
 var apiVersions = []string{"", "2021-12-02", "2019-07-07", "2019-02-02"}
 
 // apiVersion is an SDK pipeline policy that negotiates the API version with the server.
@@ -29,7 +29,7 @@ func (v *apiVersion) Do(req *policy.Request) (*http.Response, error) {
 	return req.Next()
 }
 
-// name returns the accepted version, or "" for the SDK's default.
+// name returns the API version that the server accepted, or "" for the SDK's default.
 func (v *apiVersion) name() string { return apiVersions[value(v.accepted.Load())] }
 
 // observe records the API version of the first request that the server accepts.

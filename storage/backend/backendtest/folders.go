@@ -10,8 +10,8 @@ import (
 	"godwit/storage/backend/walk"
 )
 
-// tree holds paths that are chosen so that their byte order differs both from a locale's order and
-// from the order of a walk that sorts each folder by name.
+// tree holds test paths whose bytewise order differs from both locale order and the order of a directory walk that
+// sorts each folder by name.
 var tree = []string{"C", "a-b", "a.b", "a/b", "a/c/d", "a0", "b/a", "empty"}
 
 func (p Place) testLister(t *testing.T) {
@@ -54,7 +54,7 @@ func (p Place) testLister(t *testing.T) {
 	}
 }
 
-// checkPlaces lists URLs that may name a folder, a file or nothing.
+// checkPlaces checks the results of listing URLs that refer to a folder, a file or a nonexistent path.
 func (p Place) checkPlaces(t *testing.T) {
 	backends := &backend.Resolver{}
 	backends.Register(Unguarded(p.Backend), p.Root.Scheme().Name)
@@ -72,7 +72,7 @@ func (p Place) checkPlaces(t *testing.T) {
 	}
 }
 
-// Paths returns the paths of a listing. An error is appended to its path as "!" and its code.
+// Paths returns the paths in a listing. If an entry has an error, "!" and the error code are appended to its path.
 func Paths(listing iter.Seq2[backend.Info, error]) (paths []string) {
 	for info, err := range listing {
 		if err != nil {
@@ -90,7 +90,7 @@ func listedContent(name string) []byte {
 	return []byte(name)
 }
 
-// list returns the paths of a listing, and checks the other fields of the entries.
+// list returns the paths in a listing and checks each entry's Size and Dir fields.
 func (p Place) list(t *testing.T, opts backend.ListOptions) (paths []string) {
 	t.Helper()
 	for info, err := range p.Backend.(backend.Lister).List(t.Context(), p.at("list/"), opts) {
@@ -104,7 +104,8 @@ func (p Place) list(t *testing.T, opts backend.ListOptions) (paths []string) {
 	return paths
 }
 
-// checkCutListings checks that a listing is complete or ends with an error.
+// checkCutListings drops the connection during a listing and checks that the listing is either complete or ends with an
+// error.
 func (p Place) checkCutListings(t *testing.T, want []string) {
 	for _, budget := range []int64{100, 700, 1500, 2500, 4000} {
 		var got []string
@@ -128,8 +129,8 @@ func (p Place) testRemover(t *testing.T) {
 	remover := p.Backend.(backend.Remover)
 	const kept = "remove/folder/kept"
 	p.Files.Put(t, kept, []byte(kept), longAgo)
-	// A backend would wrongly remove these files if it treated a name as a pattern or decoded it
-	// twice.
+	// These files must survive. A backend would remove them by mistake if it treated a name as a glob pattern or
+	// unescaped it twice.
 	bystanders := []string{"remove/a", "remove/a b"}
 	if !p.FAT {
 		bystanders = append(bystanders, "remove/A")

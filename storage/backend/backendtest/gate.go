@@ -10,7 +10,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// passing checks that do sends a request through a gate if it has to, and leaves no connection in use.
+// passing runs the backend call do and checks that it has released all its connections afterwards. If sends is set, it
+// also checks that at least one request went through the host limiter.
 func (g *guarded) passing(t *testing.T, name string, sends bool, do func()) {
 	t.Helper()
 	var requests int64
@@ -35,7 +36,7 @@ func (g *guarded) allowConnections(n int) {
 	})
 }
 
-// testGate makes each call with one connection.
+// testGate checks that backend methods respect the host limiter when it allows only one connection.
 func (p Place) testGate(t *testing.T) {
 	g := p.guarded(t)
 	g.allowConnections(1)

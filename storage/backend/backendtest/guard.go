@@ -20,17 +20,18 @@ import (
 	"godwit/transfer/remote"
 )
 
-// guarded is a Place whose backend is bound to a lease and a remote, which a test changes while the
+// guarded is a Place whose backend is bound to a lease and a remote configuration. Tests can change both while the
 // backend is in use.
 type guarded struct {
 	Place
 	gates *hostgate.Gates
 
 	mu sync.Mutex
-	// current is nil if the remote was removed. cached, if not nil, is an outdated copy, which is
-	// dropped when the current state is read.
+	// current is the remote's configuration, or nil if the remote was removed. cached, if not nil, is a stale copy that
+	// is discarded when the current configuration is read.
 	current, cached *remote.Remote
-	// leases is how many more checks of the lease succeed, or negative for all.
+	// leases is how many more lease checks will succeed before the lease appears to be lost. If it is negative, the
+	// lease is never lost.
 	leases int
 	// onLease, if not nil, is called for each check of the lease.
 	onLease func()
@@ -102,15 +103,15 @@ func (g *guarded) Current(_ context.Context, name string) (*remote.Remote, error
 	return g.current, nil
 }
 
-// A call is one method of a backend, and what the contract says that the method needs.
+// A call is an invocation of a backend method, along with the type of access that the method requires.
 type call struct {
 	name string
 	use  backend.Access
 	do   func() error
 }
 
-// calls returns a call of each method of the backend that can reach a file. Those that concern an
-// unfinished upload name one that does not exist.
+// calls returns a call for each backend method that can access a file. Methods that operate on an unfinished upload are
+// given a nonexistent one.
 func (p Place) calls(ctx context.Context, name string) []call {
 	at := p.at(name)
 	calls := []call{
@@ -244,8 +245,8 @@ func failure[T any](_ T, f *upload.Failure) error {
 	return f.Err
 }
 
-// testGuard checks that each method obeys a lease and a remote that change after the backend was
-// resolved, and that it asks for no more than its use needs.
+// testGuard checks that each method honors changes to the lease and the remote configuration made after the backend was
+// resolved, and that it requests no more access than it needs.
 func (p Place) testGuard(t *testing.T) {
 	const name = "guarded"
 	old := []byte("old")
@@ -256,7 +257,7 @@ func (p Place) testGuard(t *testing.T) {
 		name   string
 		remote *remote.Remote
 		leases int
-		// refused are the uses that fail with want. If it is Read, all fail.
+		// refused is the type of access that should fail with the error want. If it is Read, every call should fail.
 		refused backend.Access
 		want    error
 	}{
@@ -322,8 +323,8 @@ func (p Place) testLeaseLostDuringWrite(t *testing.T) {
 	}
 }
 
-// testRenewedLogin checks that the login of a remote is used, and that a call is repeated if the
-// server refuses a login that the remote no longer has.
+// testRenewedLogin checks that the backend uses a remote's credentials, and that it retries a call if the server
+// rejects credentials that have since been updated.
 func (p Place) testRenewedLogin(t *testing.T) {
 	user, password, _ := place.BasicLogin(p.Root.Headers)
 	if password == "" {

@@ -10,8 +10,8 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// Lighttpd serves a folder below /dav/ with mod_webdav. It knows the type of the files whose names end in typed,
-// and sends no validator for HEAD and GET of other files.
+// Lighttpd serves folder under /dav/ using mod_webdav. Only files with the suffix given by typed have a known MIME
+// type. For other files, HEAD and GET responses contain no validator.
 func Lighttpd(t *testing.T, folder, typed string) (addr string) {
 	t.Helper()
 	own := t.TempDir()
@@ -31,8 +31,8 @@ mimetype.assign = (%[4]q => "text/plain")
 	})
 }
 
-// PureFTPd serves a folder from t.TempDir to the user "bob" with the password "sesame". The server starts only as root,
-// and serves as another user.
+// PureFTPd serves folder, which must come from t.TempDir, to the user "bob" with the password "sesame". The server must
+// be started as root, but accesses files as an unprivileged user.
 func PureFTPd(t *testing.T, folder string) (addr string) {
 	t.Helper()
 	if os.Geteuid() != 0 {

@@ -62,7 +62,7 @@ func (p Place) testMover(t *testing.T) {
 	p.expectFile(t, "mover/taken/file", []byte("moved"))
 }
 
-// testMove checks that package filemove keeps its promises with this backend. All versions of a file have
+// testMove checks that the guarantees of package filemove hold for this backend. The test gives all versions of a file
 // the same modification time.
 func (p Place) testMove(t *testing.T) {
 	t.Run("Changed", func(t *testing.T) {
@@ -109,7 +109,7 @@ func (p Place) testMove(t *testing.T) {
 	})
 }
 
-// testInterruptedMove takes the lease away at each step.
+// testInterruptedMove checks that a move recovers from losing the lease at each of its steps.
 func (p Place) testInterruptedMove(t *testing.T) {
 	ctx := t.Context()
 	g := p.guarded(t)
@@ -149,7 +149,7 @@ func (p Place) testInterruptedMove(t *testing.T) {
 	}
 }
 
-// testRacedMove writes a new version before each step.
+// testRacedMove checks that a move is safe if the source file is overwritten before any one of its steps.
 func (p Place) testRacedMove(t *testing.T) {
 	const name = "raced/f"
 	if _, renames := p.Backend.(backend.Renamer); !renames {
@@ -188,7 +188,7 @@ func (p Place) target(name string) filecopy.Target {
 	return filecopy.Target{Backend: p.Backend, At: p.at(name), CompleteOptions: backend.CompleteOptions{Token: "move"}}
 }
 
-// copied writes a file, and describes it as if it had been copied.
+// copied writes a file and returns the record that a successful copy of that file would produce.
 func (p Place) copied(t *testing.T, name, text string) filemove.Copied {
 	t.Helper()
 	p.Files.Put(t, name, []byte(text), longAgo)
@@ -200,7 +200,7 @@ func (p Place) copied(t *testing.T, name, text string) filemove.Copied {
 	}
 }
 
-// contents returns the content of each file that the listing of a folder shows.
+// contents lists a folder and returns the content of each file, keyed by path.
 func (p Place) contents(t *testing.T, folder string) map[string]string {
 	t.Helper()
 	files := map[string]string{}

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// cutCases is how many reads, and how many writes, are interrupted by cutting their connections.
+// cutCases is the number of dropped-connection cases in each of the read and write tests.
 const cutCases = 8
 
 // coded returns err as an *errcode.Error, the type that the backend contract requires.
@@ -105,7 +105,7 @@ func (p Place) testNames(t *testing.T) {
 	}
 }
 
-// testChanged replaces a file between two ranges.
+// testChanged checks what happens when a file is replaced between two range requests.
 func (p Place) testChanged(t *testing.T) {
 	const size = 300_000
 	for name, next := range map[string]struct {
@@ -131,8 +131,8 @@ func (p Place) testChanged(t *testing.T) {
 				t.Errorf("%s: got %d bytes that are not those of the first version, %v", name, len(got), err)
 			}
 		} else if err == nil {
-			// An HTTP server may send the whole new version; the response must then identify the
-			// new version.
+			// An HTTP server may ignore the range and send the whole new file. In that case the response must show that
+			// the version has changed.
 			if second.Offset != 0 || (second.Size == r.Size && second.Validator.Same(r.Validator)) {
 				t.Errorf("%s: %d bytes of the new version were delivered as a range of the old one", name, len(got))
 			}
@@ -142,7 +142,7 @@ func (p Place) testChanged(t *testing.T) {
 	}
 }
 
-// testGrowing appends to a file between the first and the last read of its body.
+// testGrowing checks that a file can be appended to while it is being read.
 func (p Place) testGrowing(t *testing.T) {
 	const name, size = "growing", 600_000
 	want := noise(6, size+1000)
@@ -162,8 +162,8 @@ func (p Place) testGrowing(t *testing.T) {
 	}
 }
 
-// testRefusedLogin checks that a wrong password is not sent again for other files, and does not
-// delay a login with the right password.
+// testRefusedLogin checks that a rejected password is not retried for other files, and that the rejection does not
+// delay a login with the correct password.
 func (p Place) testRefusedLogin(t *testing.T) {
 	user, password, _ := place.BasicLogin(p.Root.Headers)
 	if password == "" {
@@ -186,8 +186,8 @@ func (p Place) testRefusedLogin(t *testing.T) {
 	p.stat(t, "login/first")
 }
 
-// testCutReads cuts the connections after any number of bytes. A read may recover or fail, but must
-// not deliver wrong bytes or end early, and the rest must be readable afterwards.
+// testCutReads drops the connections at various points during a read. The read may recover or fail, but it must not
+// return wrong data or a premature EOF, and the rest of the file must be readable afterwards.
 func (p Place) testCutReads(t *testing.T) {
 	const name, size = "cut/read", 400_000
 	want := noise(5, size)
@@ -200,8 +200,8 @@ func (p Place) testCutReads(t *testing.T) {
 		budget := []int64{random.Int64N(600), random.Int64N(size - offset), size - offset - 1, size - offset + random.Int64N(600)}[n/2%4]
 		p.Relay.CutAfter(budget)
 		_, got, err := p.read(t, p.rangeOf(name, info, offset, size-offset))
-		// A backend may recover even from a cut in the content, if it has not seen the response
-		// yet.
+		// Count only the cuts that happen well into the content. Do not require an error, because a backend that has
+		// not yet seen the response may recover transparently.
 		if p.Relay.disarm() && budget > size/10 {
 			cuts++
 		}

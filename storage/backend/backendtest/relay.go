@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Relay passes TCP connections on to a server and cuts them on request. It also relays the data
-// connections that an FTP server without TLS offers in reply to EPSV.
+// Relay is a TCP proxy that drops its connections on demand. It also proxies the data connections that a plaintext FTP
+// server offers in its EPSV replies.
 type Relay struct {
 	// Addr is the host:port that clients connect to.
 	Addr string
@@ -43,8 +43,8 @@ func NewRelay(t *testing.T, server string) *Relay {
 	return r
 }
 
-// CutAfter cuts all connections once, when n more bytes have passed in either direction. A negative
-// n cancels the cut.
+// CutAfter arranges for all connections to be dropped once, after n more bytes have been relayed in either direction. A
+// negative n cancels a pending drop.
 func (r *Relay) CutAfter(n int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -103,7 +103,7 @@ func (r *Relay) relay(client net.Conn, addr string) {
 
 var passiveReply = regexp.MustCompile(`(?m)^(229 .*\(\|\|\|)(\d+)\|`)
 
-// pass copies one direction of a connection.
+// pass relays data in one direction between two connections.
 func (r *Relay) pass(to, from net.Conn) {
 	defer func() { _ = to.(*net.TCPConn).CloseWrite() }()
 	buffer := make([]byte, 32<<10)
@@ -136,7 +136,7 @@ func (r *Relay) disarm() (cut bool) {
 	return cut
 }
 
-// relayData replaces the port in a reply to EPSV by a relayed one.
+// relayData rewrites an EPSV reply so that the data connection also goes through the relay.
 func (r *Relay) relayData(reply []byte) []byte {
 	match := passiveReply.FindSubmatch(reply)
 	addr, err := r.listen("127.0.0.1:"+string(match[2]), true)

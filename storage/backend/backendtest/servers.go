@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Login returns the headers of a location for a user and a password.
+// Login returns the Basic authentication header for the given user and password.
 func Login(user, password string) []place.Header {
 	return []place.Header{{
 		Name:  "Authorization",
@@ -53,7 +53,8 @@ func Serve(t *testing.T, program string, args func(port string) []string) (addr 
 			_ = c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
 			_, err = bufio.NewReader(c).ReadString('\n') // some FTP servers fail if their greeting is not read
 			_ = c.Close()
-			// Until its exec, the child of a parallel test holds the listener that has tried the port, and then resets.
+			// A child process forked by a parallel test inherits the listener that we used to find a free port and
+			// holds it until exec, so a connection may succeed and then be reset.
 			if !errors.Is(err, syscall.ECONNRESET) {
 				return addr
 			}
@@ -67,9 +68,9 @@ func Serve(t *testing.T, program string, args func(port string) []string) (addr 
 	}
 }
 
-// Rclone runs "rclone serve" with a protocol for a folder, and returns its host:port. The server is
-// slow to recover from cuts, so the test is skipped unless GODWIT_TEST_LONG is set. It is also skipped
-// if rclone was built without the protocol, as Debian's package is for ftp and s3.
+// Rclone serves folder over the given protocol using "rclone serve", and returns the server's host:port. The server is
+// slow to recover from dropped connections, so the test is skipped unless GODWIT_TEST_LONG is set. It is also skipped
+// if rclone was built without the protocol; Debian's package lacks ftp and s3.
 func Rclone(t *testing.T, protocol, folder string, flags ...string) (addr string) {
 	t.Helper()
 	if speedtest.Current() < speedtest.TierLong {

@@ -22,42 +22,45 @@ import (
 	"godwit/transfer/content"
 )
 
-// Place is a backend together with an empty folder on its server.
+// Place is a test fixture consisting of a backend and an empty folder on its server.
 type Place struct {
 	Backend backend.Backend
-	// Driver binds the backend to a guard. It may be nil if the backend has a method Bind.
+	// Driver binds the backend to a [backend.Guard]. It may be nil if the backend has a Bind method.
 	Driver backend.Driver
-	// Root is the folder. Its URL ends in a slash.
+	// Root is the location of the test folder. Its URL ends in a slash.
 	Root backend.Location
-	// Files accesses the same folder without the backend.
+	// Files provides direct access to the test folder, bypassing the backend.
 	Files Files
-	// Relay carries all connections of the backend. It is nil if the backend has no connections.
+	// Relay is the proxy that all of the backend's connections go through. It is nil if the backend does not use the
+	// network.
 	Relay *Relay
-	// ReadOnly and NoListing describe a server that lacks a capability that the backend supports.
+	// ReadOnly and NoListing indicate that the server does not support writing or listing, respectively, even though
+	// the backend does.
 	ReadOnly, NoListing bool
-	// NoVersions describes a server that reports neither times nor entity tags. The backend must not
-	// claim to know a version then, so that no download is resumed.
+	// NoVersions indicates that the server reports neither modification times nor ETags. The backend must then report
+	// no file version, so that downloads are never resumed.
 	NoVersions bool
-	// Commits describes a server that reports no times, and keeps the earlier versions of a file.
+	// Commits indicates that the server keeps earlier versions of each file and reports no modification times.
 	Commits bool
-	// WindowsNames describes a disk that refuses the characters that Windows reserves.
+	// WindowsNames indicates that the file system rejects characters that are reserved on Windows.
 	WindowsNames bool
-	// FAT describes a disk that ignores case, and has no status change time that would show a rewrite of equal size and date.
+	// FAT indicates that the file system is case-insensitive and has no ctime, so a rewrite that preserves the size and
+	// modification time cannot be detected.
 	FAT bool
 }
 
-// Files reads and writes the files of a Place. Names are relative, with slashes and without escapes.
+// Files reads and writes files in a test folder. Names are relative, slash-separated and unescaped.
 type Files interface {
-	// Put creates or replaces a file. A store that sets times itself ignores the modification time.
+	// Put creates or replaces a file. The modification time is ignored by stores that assign their own timestamps.
 	Put(t *testing.T, name string, content []byte, modified time.Time)
-	// Get returns the content of a file, and false if there is no such file.
+	// Get returns the content of a file and reports whether the file exists.
 	Get(t *testing.T, name string) ([]byte, bool)
 }
 
 // Run runs the checks for Stat and Open, and for each optional interface of the backend.
 func Run(t *testing.T, p Place) { RunWith(t, p, (*testing.T).Run) }
 
-// RunWith is like [Run], but starts each check with run.
+// RunWith is like [Run], but uses the run function to start each subtest.
 func RunWith(t *testing.T, p Place, run func(t *testing.T, name string, check func(*testing.T)) bool) {
 	run(t, "Stat", p.testStat)
 	run(t, "Missing", p.testMissing)
@@ -113,8 +116,8 @@ func RunWith(t *testing.T, p Place, run func(t *testing.T, name string, check fu
 	}
 }
 
-// sizes holds the file sizes to test. They include zero, and sizes on both sides of the limit up to
-// which a backend reads the whole file as soon as it is opened.
+// sizes holds the file sizes to test. They include zero and values on both sides of the threshold below which a backend
+// reads the whole file on open.
 var sizes = []int{0, 1, 5000, 256 << 10, 256<<10 + 1, 600_001}
 
 // oddNames are valid on every server, but have a special meaning in a URL, a shell or a listing.
@@ -128,10 +131,10 @@ func (p Place) oddNames() []string {
 	})
 }
 
-// longAgo is old enough for a modification time to identify a version.
+// longAgo is a modification time that is old enough to be trusted as a version identifier.
 var longAgo = time.Date(2020, 1, 2, 3, 4, 5, 0, time.UTC)
 
-// noise returns content that differs for each seed.
+// noise returns size pseudo-random bytes generated from seed.
 func noise(seed byte, size int) []byte {
 	b := make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte{seed}).Read(b) // never fails
@@ -144,7 +147,7 @@ func (p Place) at(name string) backend.Location {
 	return at
 }
 
-// rangeOf requests a range of the version that info describes.
+// rangeOf returns a request for a byte range of the file version described by info.
 func (p Place) rangeOf(name string, info backend.Info, offset, length int64) backend.Request {
 	req := p.at(name).Request()
 	req.Offset = offset
@@ -163,7 +166,7 @@ func (p Place) stat(t *testing.T, name string) backend.Info {
 	return info
 }
 
-// read returns a response and the bytes that its body delivers. The response is nil if Open fails.
+// read opens req and returns the response and the contents of its body. The response is nil if Open fails.
 func (p Place) read(t *testing.T, req backend.Request) (*backend.Response, []byte, error) {
 	t.Helper()
 	r, err := p.Backend.Open(t.Context(), req)
@@ -193,7 +196,7 @@ func (p Place) expectNoFile(t *testing.T, name string) {
 	}
 }
 
-// Folder is the [Files] of a server that serves a local folder.
+// Folder implements [Files] for a server that serves a local folder.
 type Folder string
 
 // Put implements [Files].

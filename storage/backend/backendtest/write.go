@@ -21,8 +21,8 @@ import (
 	"godwit/transfer/outgoing"
 )
 
-// testPartWriter checks that the backend reads the files that it has written. Package storagetest
-// has the full contract of the store.
+// testPartWriter checks that files written by the backend can be read back. Package storagetest covers the full
+// PartWriter contract.
 func (p Place) testPartWriter(t *testing.T) {
 	var meter outflow.Meter
 	ctx := outflow.WithMeter(t.Context(), &meter)
@@ -71,7 +71,7 @@ func (p Place) testPartWriter(t *testing.T) {
 	}
 }
 
-// sending calls the methods of a StreamWriter in the same order as the engine.
+// sending drives an upload by calling a StreamWriter's methods in the same order as the transfer engine.
 type sending struct {
 	backend.StreamWriter
 	upload.Upload
@@ -92,8 +92,8 @@ func (p Place) sending(name string, content []byte) *sending {
 	}}
 }
 
-// prepare chooses the protocol and opens or finds the session. It returns a response if the server
-// has everything.
+// prepare selects the upload protocol and creates or looks up the session. It returns the server's final response if
+// the server already has all of the content.
 func (s *sending) prepare(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	if s.Session.Protocol == "" {
 		choice, f := s.Probe(ctx, &s.Upload)
@@ -202,8 +202,8 @@ func (p Place) testDiscard(t *testing.T) {
 	p.expectNoFile(t, name)
 }
 
-// testCutWrites cuts the connections after any number of bytes. The file must be absent or whole
-// afterwards, and whole once the upload was resumed.
+// testCutWrites drops the connections at various points during an upload. Afterwards the file must be either absent or
+// complete, and it must be complete once the upload is resumed.
 func (p Place) testCutWrites(t *testing.T) {
 	const size = 400_000
 	want := noise(10, size)
@@ -222,9 +222,8 @@ func (p Place) testCutWrites(t *testing.T) {
 		if e != nil {
 			failures++
 		}
-		// Allow several attempts, because a lost session uses up one. Until the deadline, do not
-		// count attempts that find the server unavailable: it may still hold a lock on the file for
-		// the request that was cut.
+		// Allow several attempts, because one is wasted if the session was lost. Before the deadline, don't count
+		// attempts that find the server unavailable, since the interrupted request may still hold a lock on the file.
 		for retries, deadline := 0, time.Now().Add(time.Minute); e != nil && retries < 3; {
 			if e = s.attempt(t.Context()); e == nil || e.Code != errcode.StatusRetry || time.Now().After(deadline) {
 				retries++

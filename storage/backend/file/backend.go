@@ -32,7 +32,8 @@ type Backend struct {
 	// mounts may be nil.
 	mounts Mounts
 	disk   backend.Disk
-	// anchors are the real paths of the configured roots and of the data folder.
+	// anchors holds the paths of the configured roots and the data folder, with symlinks resolved. Jobs do not check
+	// whether the disks that contain these are mounted; see [Config.DataDir].
 	anchors   []string
 	lastMount *atomic.Pointer[knownMount]
 	// roots is nil if any path is allowed. Paths in excluded are denied even if they are under a root.
@@ -50,7 +51,7 @@ type Backend struct {
 	// noXattr makes the store behave as on a file system without extended
 	// attributes; for tests.
 	noXattr bool
-	// bootTag is currentBootTag, except in tests.
+	// bootTag returns a tag that identifies the current boot. It is currentBootTag unless a test replaces it.
 	bootTag func() string
 	// isRemote is the function of that name, except in tests.
 	isRemote func(path string) bool
@@ -208,8 +209,8 @@ func (p *objectFolder) removeUpload(id string) error {
 func (o *Backend) Sync(ctx context.Context, up backend.Upload) (err error) {
 	const op = "sync"
 	defer o.convert(up.Name, &err)
-	// Don't wait for the root to be mounted: a transfer syncs before it records a pause, so waiting would block its
-	// commands.
+	// Don't wait for the root to be mounted. A transfer calls Sync before it pauses, so waiting here would keep the
+	// transfer from handling further commands.
 	if err := o.checkMount(up.Name, false); err != nil {
 		return err
 	}

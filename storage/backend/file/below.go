@@ -20,8 +20,8 @@ func (o *Backend) Below(top backend.Location) backend.FileSystem {
 	return &other
 }
 
-// keptFolders is the number of idle folders kept open by a Backend returned by Below, whose files are accessed in
-// order. Each folder uses two file descriptors.
+// keptFolders is how many idle folders a Backend created with Below keeps open. Such a Backend accesses its files in
+// order, so it is likely to need the same folders again. Each open folder uses two file descriptors.
 var keptFolders = int(min(32, disk.OpenFileLimit()/64))
 
 // errLink is returned for a path that contains a symlink.

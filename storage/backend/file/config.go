@@ -2,14 +2,14 @@ package file
 
 import "godwit/storage/backend"
 
-// Config is the configuration of [New].
+// Config holds the settings for [New].
 type Config struct {
-	// Roots are the folders that must contain all names. They are absolute paths that must exist,
-	// and symbolic links must not lead out of them. If Roots is empty, any path is allowed.
+	// Roots restricts access to files under the given folders, which must be existing absolute paths. Symlinks must not
+	// point outside them. If Roots is empty, any path is allowed.
 	Roots []string
-	// DataDir is the absolute path of the node's data folder, or "". Jobs do not record the disk that holds this
-	// folder, because they cannot run without it anyway. Nor do they record a root's disk, which other nodes may mount
-	// differently.
+	// DataDir is the absolute path of the node's data folder, or "". A job normally checks that the disk it uses is
+	// still mounted. It skips that check for the disk containing DataDir, without which it could not run anyway, and
+	// for disks containing a root, which other nodes may mount differently.
 	DataDir string
 	// Mounts, if not nil, is consulted before each operation.
 	Mounts Mounts

@@ -17,14 +17,14 @@ import (
 	"godwit/storage/disk"
 )
 
-// minShared is the minimum number of files or directories for which the whole volume is synced. Below that, individual
-// syncs are just as fast.
+// minShared is the minimum number of pending files or directories that justifies syncing the whole volume. For fewer,
+// individual syncs are just as fast.
 const minShared = 8
 
 // syncOverhead estimates the bytes that a sync writes for a file or directory besides its content.
 const syncOverhead = 32 << 10
 
-// maxSeparate limits how many individual syncs in a round run concurrently. Each one blocks a thread.
+// maxSeparate limits how many files or directories in a batch are synced concurrently. Each sync blocks an OS thread.
 const maxSeparate = 128
 
 // dirSync syncs directories, coalescing concurrent calls. Callers that arrive during a sync all share the next one,
@@ -36,11 +36,13 @@ type dirSync struct {
 	mu sync.Mutex
 	// queues holds the queues that have a sync in progress. It is guarded by mu.
 	queues map[queueKey]*dirQueue
-	// parents holds the directories with a new subdirectory that may not be durable yet. It is guarded by mu.
+	// parents records the directories that contain a new subdirectory whose entry may not be durable yet. It is guarded
+	// by mu.
 	parents map[string]*newSubdir
-	// reserving keeps a writer on FAT from using clusters that another writer has reserved but not yet synced.
+	// reserving serializes preallocation on FAT file systems, so that a writer does not use clusters that another
+	// writer has allocated but not yet synced.
 	reserving sync.Mutex
-	// The system calls, replaced in tests.
+	// These functions wrap system calls so that tests can replace them.
 	sync       func(dir string) error
 	syncFile   func(*os.File) error
 	volumeOf   func(fs.FileInfo) volume
@@ -63,10 +65,12 @@ func (s *dirSync) volumeOfFolder(f *folder) volume {
 	return v
 }
 
-// newSubdir records the latest creation of a subdirectory. It is immutable: updates replace the whole value.
+// newSubdir records that a subdirectory was recently created in a directory. It is immutable: updates replace the whole
+// value.
 type newSubdir struct {
 	volume volume
-	// unfinished counts the mkdir calls in progress, which a sync of the parent may miss.
+	// unfinished is the number of mkdir calls still in progress. A concurrent sync of the parent directory may not
+	// cover them.
 	unfinished int
 }
 
@@ -76,11 +80,11 @@ type queueKey struct {
 	dir    string
 }
 
-// dirQueue is a queue of rounds, guarded by dirSync.mu.
+// dirQueue is a queue of batched syncs (rounds). It is guarded by dirSync.mu.
 type dirQueue struct {
-	// open is the round that has not started yet and can still be joined, or nil.
+	// open is the pending sync round that callers can still join, or nil.
 	open *syncRound
-	// last is the most recent round, whether or not it has started.
+	// last is the most recently queued sync round, whether or not it has started.
 	last *syncRound
 }
 
@@ -119,8 +123,9 @@ func newDirSync() *dirSync {
 	}
 }
 
-// Create calls mkdir, which creates a subdirectory of parent on volume v. The subdirectory can be used immediately,
-// because the next sync of parent or of any directory below it makes it durable.
+// Create calls mkdir to create a subdirectory of parent on volume v, and records that parent needs to be synced. The
+// caller can use the subdirectory immediately, because the next sync of parent or of any directory below it makes it
+// durable.
 func (s *dirSync) Create(v volume, parent string, mkdir func() error) error {
 	if v == memoryVolume {
 		return mkdir()
@@ -130,7 +135,8 @@ func (s *dirSync) Create(v volume, parent string, mkdir func() error) error {
 	return mkdir()
 }
 
-// noteCreation records that a mkdir in parent started (1) or finished (-1).
+// noteCreation marks parent as having a new subdirectory that is not durable yet. The unfinished argument is added to
+// the count of mkdir calls in progress: 1 when a call starts, and -1 when it returns.
 func (s *dirSync) noteCreation(v volume, parent string, unfinished int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,7 +182,8 @@ func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
 	return s.runRound(v, dir, files)
 }
 
-// runRound adds files and changes to the next round, waits for it, and returns the error from the directory sync.
+// runRound adds files and changes to the next batched sync, waits for that sync to finish, and returns the error from
+// syncing dir.
 func (s *dirSync) runRound(v volume, dir string, files []newFile, changes ...func()) error {
 	round, before, joined := s.join(v, dir, files, changes)
 	if joined {
@@ -186,7 +193,7 @@ func (s *dirSync) runRound(v volume, dir string, files []newFile, changes ...fun
 		<-before.done
 	}
 	s.begin(round)
-	// A round belongs to no single caller, so every caller re-raises the round's panic.
+	// The sync runs on behalf of several callers, so capture any panic and let each of them re-raise it.
 	ctx := panics.WithSupervisor(context.Background(), func(*panics.Error) {})
 	round.panicked = panics.Call(ctx, func() error {
 		s.syncFiles(ctx, round, dir)
@@ -208,7 +215,7 @@ func renameAll(files []newFile) {
 	}
 }
 
-// wait blocks until the round finishes and returns the sync error for dir. If the round panicked, wait re-raises the
+// wait blocks until the batched sync finishes and returns the error for dir. If the sync panicked, wait re-raises the
 // panic.
 func (r *syncRound) wait(dir string) error {
 	<-r.done
@@ -216,8 +223,8 @@ func (r *syncRound) wait(dir string) error {
 	return r.dirs[dir]
 }
 
-// syncFiles makes a round's files durable. If they must be synced individually, each step runs for all files at once,
-// so that the kernel can merge their writes and flush the disk cache only once.
+// syncFiles makes the files in r durable. If they must be synced individually, it starts writeback on all of them and
+// then syncs them concurrently, so that the kernel can merge their writes and flush the disk cache only once.
 func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
 	var unwritten int64
 	for _, f := range r.files {
@@ -241,7 +248,7 @@ func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
 	})
 }
 
-// syncDirs makes a round's directories durable, including their own entries in newly modified parent directories.
+// syncDirs makes the directories in r durable, along with their entries in any recently modified parent directories.
 func (s *dirSync) syncDirs(ctx context.Context, r *syncRound, anyDir string) {
 	parents := s.parentsOf(r)
 	dirs := slices.AppendSeq(slices.Collect(maps.Keys(r.dirs)), maps.Keys(parents))
@@ -270,7 +277,7 @@ func (s *dirSync) syncDirs(ctx context.Context, r *syncRound, anyDir string) {
 	}
 }
 
-// parentsOf returns the entries of s.parents that the round's directories depend on.
+// parentsOf returns the entries of s.parents that must be synced for the directories in r to be durable.
 func (s *dirSync) parentsOf(r *syncRound) map[string]*newSubdir {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -294,9 +301,9 @@ func upward(dir string) iter.Seq[string] {
 	}
 }
 
-// share syncs the whole volume instead of n individual files or directories, if that is possible and worthwhile. An
-// error applies to all of them, because it could relate to any one and a second sync would not report it again. The
-// error is always temporary, because it could also relate to another program's file.
+// share syncs the whole volume instead of n individual files or directories, if that is possible and worthwhile. A
+// failure is reported for all n, because any of them could be affected and a second sync would not report it again. The
+// error is always temporary, because it may have been caused by another program's file.
 func (s *dirSync) share(v volume, dir string, n int, unwritten int64) (shared bool, err error) {
 	if v == 0 || n < minShared {
 		return false, nil
@@ -323,8 +330,8 @@ func together[T any](ctx context.Context, values []T, do func(int, T)) {
 	panics.ForEach(ctx, maxSeparate, values, do)
 }
 
-// join returns the round to wait for. If no round can be joined, it returns a new round, which the
-// caller must run after the previous round.
+// join adds the caller's work to the pending sync round and returns that round. If none is pending, it creates one,
+// which the caller must run after the previous round finishes.
 func (s *dirSync) join(v volume, dir string, files []newFile, changes []func()) (round, before *syncRound, joined bool) {
 	key := queueKey{volume: v}
 	if v == 0 {
@@ -350,14 +357,14 @@ func (s *dirSync) join(v volume, dir string, files []newFile, changes []func()) 
 	return round, before, joined
 }
 
-// begin closes the round to new callers, who must then wait for the next one.
+// begin marks a sync round as started, so that later callers join the next round instead.
 func (s *dirSync) begin(round *syncRound) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.queues[round.queueKey].open = nil
 }
 
-// finish deletes the round's queue if no other round is queued.
+// finish deletes a sync round's queue if no later round is waiting in it.
 func (s *dirSync) finish(round *syncRound) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

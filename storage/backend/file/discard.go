@@ -12,7 +12,8 @@ import (
 
 var _ backend.Discarder = (*Backend)(nil)
 
-// DiscardStart implements [backend.Discarder]. The journal still lists the discarded parts.
+// DiscardStart implements [backend.Discarder] by punching a hole in the partial file. It does not remove the discarded
+// parts from the journal.
 func (o *Backend) DiscardStart(ctx context.Context, up backend.Upload, size int64) error {
 	ctx, err := o.permit(ctx, backend.Stage, place.FileURL(up.Name))
 	if err != nil {

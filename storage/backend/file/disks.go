@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// DiskOf returns the disk that holds a path, which need not exist. It returns the zero value for the
-// root file system, and for a disk that holds a root or [Config.DataDir].
+// DiskOf returns the disk containing path, which need not exist. It returns the zero value for the root file system,
+// and for a disk that contains one of [Config.Roots] or [Config.DataDir].
 func (o *Backend) DiskOf(path string) request.Disk {
 	mount, err := disk.MountOf(path)
 	if err != nil {
@@ -25,8 +25,8 @@ func (o *Backend) DiskOf(path string) request.Disk {
 	return last.identify()
 }
 
-// knownMount caches a folder's mount point, so that it is not looked up again for each file in a list. Mounting or
-// unmounting a disk changes holder, which invalidates the cache.
+// knownMount caches a folder's mount point to avoid looking it up for every file in a list. The entry becomes invalid
+// when the mount containing the folder changes because a disk was mounted or unmounted.
 type knownMount struct {
 	path   string
 	holder disk.Mount

@@ -23,7 +23,8 @@ import (
 // bootTagPattern matches the boot tag and suffix at the end of a partial file's name.
 var bootTagPattern = lazyregexp.New(`~[0-9a-f]{8}\` + partSuffix + `$`)
 
-// currentBootTag returns the tag for the current boot, or "" if the system has no boot ID.
+// currentBootTag returns a file name tag that identifies the current boot, so that partial files written before a
+// reboot can be recognized. It returns "" if the system has no boot ID.
 func currentBootTag() string {
 	if id := bootID(); id != "" {
 		return fmt.Sprintf("~%.8s", id)
@@ -31,7 +32,8 @@ func currentBootTag() string {
 	return ""
 }
 
-// growingName returns the name of a partial file whose space is not reserved.
+// growingName returns the name for a partial file that grows as it is written instead of being preallocated. On FAT,
+// where a power failure can damage such a file, the name includes a tag that identifies the current boot.
 func (o *Backend) growingName(p *objectFolder, token string) string {
 	p.findBootTag.Do(func() {
 		if o.syncs.isFAT(p.handle) {
@@ -49,11 +51,13 @@ func hasOtherBootTag(id string, currentTag func() string) bool {
 	return hasBootTag(id) && !strings.HasSuffix(id, currentTag()+partSuffix)
 }
 
-// IsFromEarlierBoot reports whether up was written to FAT without preallocation before the last reboot. [Backend.Abort]
-// succeeds for such an upload, but leaves its files in place.
+// IsFromEarlierBoot reports whether up was written to a FAT disk without preallocation before the last reboot. A power
+// failure may have damaged such an upload, and even removing it could corrupt the disk, so [Backend.Abort] succeeds but
+// leaves its files in place.
 func IsFromEarlierBoot(up backend.Upload) bool { return hasOtherBootTag(up.ID, currentBootTag) }
 
-// mayBeDamaged reports whether the upload's partial file exists and is tagged with an earlier boot.
+// mayBeDamaged reports whether a power failure may have damaged the upload's partial file on a FAT disk. That is
+// possible if the file exists and its name shows that it was created before the last reboot.
 func (o *Backend) mayBeDamaged(p *objectFolder, up backend.Upload) bool {
 	if !hasOtherBootTag(up.ID, o.bootTag) {
 		return false
@@ -62,7 +66,8 @@ func (o *Backend) mayBeDamaged(p *objectFolder, up backend.Upload) bool {
 	return err == nil
 }
 
-// trimClusters prepares an upload's files on FAT for further writes; see [disk.TrimClusters].
+// trimClusters frees any clusters that a power failure left past the end of an upload's files on FAT, so that the files
+// can safely grow again; see [disk.TrimClusters].
 func (o *Backend) trimClusters(p *objectFolder, id string) {
 	if !o.syncs.isFAT(p.handle) {
 		return
@@ -75,8 +80,8 @@ func (o *Backend) trimClusters(p *objectFolder, id string) {
 	}
 }
 
-// reserveAgain reserves and syncs the clusters up to offset end, if a large partial file on FAT has lost its
-// reservation.
+// reserveAgain preallocates and syncs a large partial file up to offset end, if the file is on FAT and has lost its
+// preallocated clusters.
 func (o *Backend) reserveAgain(p *objectFolder, op string, up backend.Upload, partial *os.File, end int64) error {
 	if hasBootTag(up.ID) || !o.syncs.isFAT(p.handle) {
 		return nil
@@ -96,7 +101,8 @@ func (o *Backend) reserveAgain(p *objectFolder, op string, up backend.Upload, pa
 	return nil
 }
 
-// syncClusters syncs the allocation table first, then the directory entry that points into it.
+// syncClusters makes the space allocated to a partial file on FAT durable. It syncs the allocation table first, so that
+// the file's directory entry never points to clusters that are still marked as free.
 func (o *Backend) syncClusters(p *objectFolder, partial *os.File) error {
 	return errors.Join(o.syncs.syncFile(p.handle), o.syncs.syncFile(partial))
 }

@@ -15,15 +15,15 @@ import (
 // folderMaxAge is how long an open folder is reused before it is reopened from its root.
 const folderMaxAge = time.Second
 
-// folderIdleTimeout is how long a folder stays open for the next step of an upload, or for the next
-// small file. If neither is expected, the folder is closed immediately.
+// folderIdleTimeout is how long a folder is kept open in anticipation of an upload's next call or another small file.
+// If neither is expected, the folder is closed immediately.
 const folderIdleTimeout = 100 * time.Millisecond
 
 // folder is an open folder. Concurrent operations share it, because opening it costs more than
 // most operations on a small file in it.
 type folder struct {
 	*os.Root
-	// handle is the same folder, for system calls that need a descriptor.
+	// handle is the folder opened as an *os.File, for system calls that need a file descriptor.
 	handle *os.File
 	// key is the folder's path in the folders.open map.
 	key string
@@ -32,11 +32,12 @@ type folder struct {
 	opened time.Time
 	// inMemory reports whether the folder is on an in-memory file system.
 	inMemory func() bool
-	// isView is [disk.IsFUSEView] for the folder.
+	// isView returns the cached result of [disk.IsFUSEView] for the folder.
 	isView func() bool
 	// defaultACL returns the ACL that new entries inherit, or nil.
 	defaultACL func() []byte
-	// bootTag is set by [Backend.growingName].
+	// bootTag is the tag that [Backend.growingName] adds to the names of partial files in this folder. It is empty
+	// unless the folder is on FAT.
 	bootTag     string
 	findBootTag sync.Once
 	// The following fields are guarded by folders.mu. The last user closes the folder, unless
@@ -54,7 +55,7 @@ func newFolder(root *os.Root) (*folder, error) {
 	f.isView = sync.OnceValue(func() bool { return volumeOf(f.info) == 0 && disk.IsFUSEView(root.Name()) })
 	f.defaultACL = sync.OnceValue(func() []byte { return readDefaultACL(root.Name()) })
 	var err error
-	// Without nonBlock, package os spends four system calls setting and clearing the flag.
+	// Open with nonBlock, because package os would otherwise spend four system calls setting and clearing O_NONBLOCK.
 	if f.handle, err = root.OpenFile(".", os.O_RDONLY|nonBlock, 0); err == nil {
 		f.info, err = f.handle.Stat()
 	}
@@ -76,8 +77,8 @@ func (f *folder) closeFiles() {
 type folders struct {
 	mu   sync.Mutex
 	open map[string]*folder // guarded by mu
-	// keep is how many folders may stay open for folderIdleTimeout when no upload in them is expected to continue. idle
-	// lists those folders, most recently used last, and is guarded by mu.
+	// keep is the maximum number of folders without an active upload that stay open for folderIdleTimeout. idle lists
+	// those folders, most recently used last, and is guarded by mu.
 	keep int
 	idle []*folder
 	// lastPut is the folder used by the most recent Put. It may stay open even if keep is 0. It is guarded by mu.
@@ -167,15 +168,15 @@ func (s *folders) closeLocked(f *folder) {
 	}
 }
 
-// expectPut keeps the folder open for the next small file.
+// expectPut keeps the folder open in case the next Put also writes to it.
 func (p *objectFolder) expectPut() {
 	p.folders.mu.Lock()
 	defer p.folders.mu.Unlock()
 	p.folders.lastPut = p.folder
 }
 
-// uploadBegun and uploadEnded record whether more steps of an upload are expected. uploadBegun returns the
-// lock that the upload's writers share.
+// uploadBegun marks an upload as active in the folder until uploadEnded is called. It returns the lock shared by the
+// upload's writers.
 func (p *objectFolder) uploadBegun(id string) *sync.Mutex {
 	p.folders.mu.Lock()
 	defer p.folders.mu.Unlock()

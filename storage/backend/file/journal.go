@@ -29,8 +29,7 @@ import (
 const (
 	entryMagic = 0x314a5747 // "GWJ1"
 	entrySize  = 40
-	// maxJournal limits how many bytes of a journal are read: a hundred entries for each possible
-	// part.
+	// maxJournal is the maximum number of bytes read from a journal. It allows 100 entries for each possible part.
 	maxJournal = 100 * maxParts * entrySize
 )
 
@@ -84,8 +83,8 @@ func (o *Backend) addEntry(p *objectFolder, partial *os.File, id string, part ba
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	// Another process may have published or removed the file while this one was suspended. A journal created then would
-	// never be cleaned up.
+	// Check that the partial file still exists. Another process may have published or removed it while this process was
+	// suspended, and a journal created after that would never be cleaned up.
 	opened, openedErr := partial.Stat()
 	named, namedErr := p.Lstat(id)
 	if err := cmp.Or(openedErr, namedErr); err != nil {
@@ -110,9 +109,9 @@ func (p *objectFolder) appendJournal(id string, part backend.Part, flag int) err
 	return cmp.Or(err, f.Close())
 }
 
-// journalState holds a partial file's journal entries, oldest first. durable holds the entries for durable parts, and
-// newer holds the entries after them. If noJournal is set, there is no journal file, and the only entry comes from the
-// partial file's extended attribute.
+// journalState holds the journal entries of a partial file, oldest first. The entries in durable describe parts that
+// are known to be intact on disk, and those in newer were added after them. noJournal is set if there is no journal
+// file, in which case the only entry comes from an extended attribute of the partial file.
 type journalState struct {
 	durable, newer []backend.Part
 	noJournal      bool

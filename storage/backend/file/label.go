@@ -19,15 +19,15 @@ const (
 	syncedAttr = "user.godwit.synced"
 )
 
-// markDurable records how many bytes of the journal describe durable parts. Later writes by this
-// machine are reliable for as long as the file system stays mounted.
+// markDurable records how many bytes of the journal describe durable parts. It also records the current mount, because
+// later writes from this machine can be trusted as long as the file system stays mounted.
 func (o *Backend) markDurable(partial *os.File, durable int64) {
 	o.setLabel(partial, syncedAttr, strconv.FormatInt(durable, 10)+" "+mountOf(partial))
 }
 
-// durableSize returns the length of the journal's prefix whose parts need no verification, given
-// the journal's size in bytes. moved reports whether the remaining bytes were written before the
-// current mount of the file system.
+// durableSize returns how many bytes at the start of a journal of the given size describe parts that can be trusted
+// without verification. moved is true if the file system has been remounted, or mounted on another machine, since the
+// remaining entries were written.
 func (o *Backend) durableSize(partial *os.File, size int) (edge int, moved bool) {
 	label, _ := o.label(partial, syncedAttr)
 	durable, mount, _ := strings.Cut(label, " ")
@@ -39,7 +39,7 @@ func (o *Backend) durableSize(partial *os.File, size int) (edge int, moved bool)
 	return min(edge, size), here != ""
 }
 
-// setToken stores an object's token and its size at the time of publishing.
+// setToken stores the upload token and the file's size at publication in an extended attribute of f.
 func (o *Backend) setToken(f *os.File, token string, size int64) (stored bool) {
 	return o.setLabel(f, tokenAttr, token+" "+strconv.FormatInt(size, 10))
 }

@@ -13,9 +13,10 @@ import (
 
 var _ backend.LeftoverFinder = (*Backend)(nil)
 
-// transferToken matches the rest of a partial file's name after the name of its destination: a transfer's nonce, a
-// sync's mark, the number of the attempt and a boot tag. In a long name, a hash replaces the first three. The pattern
-// is strict because the name of another destination can continue with a hash or a time.
+// transferToken matches the part of a partial file's name that follows the destination name: the transfer's nonce, a
+// sync marker, the attempt number and a boot tag. In long names, a hash replaces the first three. The pattern is strict
+// to avoid matching the files of a different destination whose name has the same prefix followed by a hash or
+// timestamp.
 var transferToken = lazyregexp.New(`^[0-9a-f]{16}[\w-]*(\.[0-9a-f]{16})?(\.\d+)?(~\w+)?\` + partSuffix + `$`)
 
 // Leftovers implements [backend.LeftoverFinder].

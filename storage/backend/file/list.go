@@ -133,8 +133,8 @@ func describeEntry(info fs.FileInfo, target string) backend.Info {
 const readDirBatch = 1024
 
 // readDir calls visit for each entry in a folder, in no particular order, and returns the first error from visit. The
-// argument below is the folder's path relative to the absolute path top, and cannot escape top. Symlink entries are not
-// followed; their target is passed to visit.
+// folder's path is below, which is relative to the absolute path top and must not escape it. Symlinks are not followed;
+// their target is passed to visit.
 func (o *Backend) readDir(ctx context.Context, top, below string, visit func(info fs.FileInfo, target string) error) error {
 	const op = "list"
 	name := filepath.Join(top, below)

@@ -31,7 +31,8 @@ func (o *Backend) ForCommand(umask fs.FileMode, group int) *Backend {
 	return &other
 }
 
-// giveGroup sets a new entry's group to the command's group, unless the parent folder is setgid.
+// giveGroup changes the group of a new file or folder to the one set by [Backend.ForCommand], unless the parent folder
+// is setgid.
 func (o *Backend) giveGroup(top *os.Root, path string) {
 	if o.group == OwnGroup {
 		return
@@ -49,8 +50,9 @@ func (o *Backend) allowed(defaultACL func() []byte) fs.FileMode {
 	return fs.ModePerm &^ o.umask
 }
 
-// creationMode returns the mode to create a new entry with. The kernel applies the default ACL or this process's umask.
-// If that could clear bits that the command's umask allows, complete is false and the caller must also chmod the entry.
+// creationMode returns the mode with which to create a file or folder on behalf of a command whose umask may differ
+// from this process's. If this process's umask would clear bits that the command's umask allows, complete is false, and
+// the caller must chmod the entry after creating it.
 func (o *Backend) creationMode(defaultACL func() []byte, mode fs.FileMode) (_ fs.FileMode, complete bool) {
 	if o.umask == o.ownUmask {
 		return mode, true
@@ -90,8 +92,9 @@ func parseACL(acl []byte) (mode fs.FileMode, found bool) {
 // exact reports whether the user asked to preserve the source's permissions.
 func (c *publisher) exact() bool { return c.opts.ExactMode && c.opts.Metadata.HasMode }
 
-// mode returns the mode of the new file before [publisher.limit]. It grants no permissions that the source did not
-// grant, and grants group and others none that a replaced file did not grant.
+// mode returns the mode for the new file, before [publisher.limit] is applied. The mode is never more permissive than
+// the source's. For group and others, it is also no more permissive than that of the file being replaced, unless
+// permissions are preserved exactly.
 func (c *publisher) mode(replaced fs.FileInfo) fs.FileMode {
 	const owner = 0o700
 	mode := newFileMode

@@ -43,13 +43,13 @@ func (o *Backend) permit(ctx context.Context, use backend.Access, url string) (c
 		return permitted, err
 	}
 	return storage.WithPrecondition(permitted, func() error {
-		// The mount may have disappeared before the folder was opened. The open folder would still be the wrong one
-		// after a remount, so this check must not wait.
+		// Check the mount again without waiting for it. If it disappeared before the folder was opened, the open handle
+		// refers to the wrong folder, and a remount would not fix that.
 		if err := o.checkMount(name, false); err != nil {
 			return err
 		}
-		// If the call hung on an unresponsive mount, its shard may have moved even though the node still holds its
-		// lease.
+		// While the call was blocked on an unresponsive mount, the transfer's shard may have moved to another node,
+		// even though this node still holds its lease.
 		if err := permitted.Err(); err != nil {
 			return err
 		}

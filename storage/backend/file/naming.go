@@ -31,7 +31,7 @@ func partialName(base, token string) string { return taggedPartialName(base, tok
 
 // taggedPartialName is like partialName, with a tag before the suffix.
 func taggedPartialName(base, token, tag string) string {
-	// The journal's suffix is the longer one, and both names must fit.
+	// Leave room for the journal's suffix, which is longer than the partial file's, because both names must fit.
 	room := maxName - len(journalSuffix) - len("..") - len(tag)
 	if len(base)+len(token) > room {
 		hash := xxhash.Sum64String(base + "\x00" + token)

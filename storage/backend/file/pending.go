@@ -86,8 +86,8 @@ func possibleNames(folder, id string) []string {
 	return names
 }
 
-// shortestBase returns one of the object names that a partial file may belong to. Any will do,
-// because aborting an upload needs only its folder.
+// shortestBase returns one of the destination names that a partial file could belong to. It doesn't matter which,
+// because aborting an upload only needs the folder.
 func shortestBase(id string) string {
 	if bases := possibleBases(id); len(bases) > 0 {
 		return bases[0]

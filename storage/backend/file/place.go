@@ -119,9 +119,9 @@ func (o *Backend) openPath(path string, create bool) (*os.Root, error) {
 // opening it. Opening a pipe would block.
 const folderSuffix = "/."
 
-// openTop opens an ancestor of folder, through which folder can be opened without following symlinks that escape the
-// ancestor. The ancestor is the configured root that contains folder or, if there are no roots, the deepest existing
-// folder on the path. rest is folder's path relative to the ancestor.
+// openTop opens an ancestor of folder as an os.Root, so that symlinks on the way to folder cannot escape it. The
+// ancestor is the configured root containing folder or, if there are no roots, the deepest existing folder on the path.
+// rest is folder's path relative to the ancestor.
 func (o *Backend) openTop(folder string) (top *os.Root, rest string, err error) {
 	if o.roots != nil {
 		root := o.rootOf(folder)

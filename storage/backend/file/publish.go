@@ -73,7 +73,7 @@ type publisher struct {
 	file *os.File
 	// noJournal is true if there is no journal to remove.
 	noJournal bool
-	// labeled is true if this call stored the token on the file.
+	// labeled is true if the upload token was stored in the file's extended attributes during this call.
 	labeled bool
 }
 
@@ -98,7 +98,8 @@ func (c *publisher) closeWritten() error {
 	return written.Close()
 }
 
-// checkCompleted returns ErrNoUpload unless this upload has already published the object.
+// checkCompleted checks whether an earlier attempt of this upload has already published the file. It returns nil if so,
+// and ErrNoUpload if not.
 func (c *publisher) checkCompleted(ctx context.Context) error {
 	info, err := c.lstat(c.base)
 	if err != nil {
@@ -223,8 +224,8 @@ func (c *publisher) check(ctx context.Context, parts []backend.Part) error {
 	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: backend.ErrPartLost, Err: err}
 }
 
-// trim truncates the file to the size of the object. The file may be longer because of reserved
-// space or parts from an earlier plan.
+// trim truncates the file to its final size. The file may be longer because of preallocated space or parts left over
+// from an earlier part layout.
 func (c *publisher) trim(size int64) error {
 	if size < c.opts.Size {
 		return &storage.Error{
@@ -242,8 +243,8 @@ func (c *publisher) trim(size int64) error {
 	return nil
 }
 
-// setMetadata sets the token and times of the finished object, if the file system allows that. It leaves the
-// attribute with the journal entry in place, because that entry is needed until the file is published.
+// setMetadata sets the finished file's token and timestamps, if the file system allows it. The extended attribute that
+// holds the journal entry is kept, because it is needed until the file is published.
 func (c *publisher) setMetadata() {
 	c.labeled = c.o.setToken(c.file, c.opts.Token, c.opts.Size)
 	if modified := c.opts.Metadata.ModTime; !modified.IsZero() {
@@ -300,9 +301,9 @@ func (c *publisher) replace() error {
 	return nil
 }
 
-// finish removes the journal and then syncs the folder. In the opposite order, a power loss could restore a journal
-// that would never be cleaned up. If a file system persists the removal but loses the earlier rename, the parts are
-// written again.
+// finish removes the journal and then syncs the folder. If it synced first, a power loss could bring back a journal
+// that would never be cleaned up. If the file system persists the removal but loses the earlier rename, the parts are
+// simply written again.
 func (c *publisher) finish() (backend.Info, error) {
 	var err error
 	if !c.noJournal {
@@ -375,7 +376,8 @@ func (c *publisher) seal() error {
 // syncFolder makes the object's name durable.
 func (c *publisher) syncFolder() error { return c.outcome(c.o.syncs.Sync(c.path)) }
 
-// outcome converts a folder sync error to ErrUnknown, because the rename may or may not be durable.
+// outcome reports an error from syncing the folder after the rename as ErrUnknown, because the new name may or may not
+// survive a crash. It returns nil if err is nil.
 func (c *publisher) outcome(err error) error {
 	if err != nil {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnknown, Err: err}

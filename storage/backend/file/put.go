@@ -38,7 +38,8 @@ func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 
 // put publishes the content, unless an earlier Put with this token has already done so.
 func (c *publisher) put(ctx context.Context, content []byte) (backend.Info, error) {
-	// Without Replace, the destination almost never exists, so look it up only after a failure.
+	// Unless Replace is set, the destination almost never exists, so try the write first and look up the destination
+	// only if that fails.
 	var failure error
 	if content != nil && !c.opts.Replace {
 		info, err := c.putWhole(ctx, content, nil)
@@ -90,7 +91,7 @@ func (c *publisher) putWhole(ctx context.Context, content []byte, replaced fs.Fi
 	return c.result(f.stat), nil
 }
 
-// confirm succeeds if an earlier Put has published the object.
+// confirm returns nil if an earlier Put already published the object.
 func (c *publisher) confirm(ctx context.Context, hasContent bool) error {
 	err := c.checkCompleted(ctx)
 	if hasContent && errors.Is(err, backend.ErrNoUpload) {

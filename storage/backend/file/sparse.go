@@ -7,8 +7,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// A copy of a sparse file starts as a single hole of the final size, and only blocks that contain data are written. A
-// resumed copy detects sparseness from the partial file itself, so it does not need to be recorded.
+// A copy of a sparse file starts as a single hole of the final size, and only blocks that contain data are written.
+// Whether a copy is sparse need not be recorded, because a resumed copy can tell from the partial file itself.
 
 // holeSize is the minimum size of a hole in bytes, equal to the typical block size.
 const holeSize = 4096

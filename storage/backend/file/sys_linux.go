@@ -57,8 +57,8 @@ func reserve(f *os.File, size int64) error {
 	if size <= 0 {
 		return nil
 	}
-	// On tmpfs, only check the free space. There, fallocate would allocate every page before the
-	// first byte can be written, and its only benefit would be the early error.
+	// On tmpfs, just check the free space. Calling fallocate would allocate every page before the first byte could be
+	// written, and its only benefit would be to report a full disk early.
 	var stat unix.Statfs_t
 	if unix.Fstatfs(int(f.Fd()), &stat) == nil && stat.Type == unix.TMPFS_MAGIC {
 		if stat.Blocks > 0 && uint64(size) > stat.Bavail*uint64(stat.Bsize) {

@@ -48,8 +48,8 @@ func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 		return nil, o.fail(op, up.Name, err)
 	}
 	if known.remounted {
-		// Record the current mount on the file, so that if the transfer moves back to the previous machine, that
-		// machine verifies the parts written here.
+		// Record the current mount in the file's attributes. If the transfer later moves back to the previous machine,
+		// that machine will then know to verify the parts written by this one.
 		o.markDurable(f, int64(known.durableBytes))
 	}
 	return parts, nil
@@ -148,9 +148,9 @@ func checksum(ctx context.Context, r io.Reader, buf []byte) (contentSum, error) 
 	}
 }
 
-// checkParts verifies parts without reading them. They must be in order and without gaps, add up to
-// the size and checksum of the object, and be in the journal. It returns the parts that have a
-// newer journal entry, whose bytes may have been overwritten.
+// checkParts verifies parts without reading their data. The parts must be ordered, contiguous and present in the
+// journal, and must add up to the object's size and checksum. It returns any parts that were superseded by a newer
+// journal entry, since their data may have been overwritten.
 func checkParts(op, name string, parts, journal []backend.Part, opts backend.CompleteOptions) (unverified []backend.Part, err error) {
 	stored := make(map[backend.Part]bool, len(journal))
 	newest := make(map[int]backend.Part, len(journal))

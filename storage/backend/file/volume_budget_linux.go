@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Whole-volume syncs may flush a burst of maxForeign bytes of unrelated data, and another maxForeign bytes per
-// foreignPeriod. The period matches how long Linux keeps dirty pages in memory by default.
+// Whole-volume syncs may flush other programs' data at a rate of maxForeign bytes per foreignPeriod, in bursts of up to
+// maxForeign bytes. The period matches how long Linux keeps dirty pages in memory by default.
 const (
 	maxForeign    = 64 << 20
 	foreignPeriod = 30 * time.Second
@@ -16,7 +16,7 @@ const (
 // Without it, a file that another program keeps changing would be flushed in every round.
 type foreignBudget struct {
 	mu sync.Mutex
-	// spent is the number of bytes used as of updated.
+	// spent is the number of bytes charged to the budget at the time of the last update.
 	spent   int64
 	updated time.Time
 }
@@ -27,8 +27,8 @@ var foreignWrites foreignBudget
 // allows reports whether n more bytes may be written.
 func (b *foreignBudget) allows(n int64) bool { return b.spend(0)+n <= maxForeign }
 
-// spend charges n bytes to the budget and returns the total spent. A negative n is a refund, for files that were
-// counted as foreign because an earlier round flushed them.
+// spend charges n bytes to the budget and returns the total spent. n is negative if an earlier sync flushed our own
+// files and wrongly charged them as another program's data, in which case the bytes are refunded.
 func (b *foreignBudget) spend(n int64) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()

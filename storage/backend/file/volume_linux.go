@@ -52,20 +52,22 @@ func syncVolume(v volume, dir string, unwritten int64) error {
 		return errSyncSeparately
 	}
 	if after, known := readWriteback(); known {
-		// Both numbers also include other disks, so the smaller one is the better estimate.
+		// Estimate how many bytes this sync wrote. The system-wide counters of pending and written bytes both include
+		// other disks, so use the smaller of the two.
 		written := min(before.pending, after.written-before.written)
 		foreignWrites.spend(written - unwritten)
 	}
 	if err != nil {
 		return os.NewSyscallError("syncfs", err)
 	}
-	// Without a journal, ext4 writes the last metadata after it has flushed the disk's cache. This
-	// call flushes the cache again. It also fails if the file system has shut down after an error.
+	// Flush the disk's cache again, because on ext4 without a journal, syncfs writes the last metadata after its own
+	// flush. Sync also fails if the file system was shut down after an error.
 	return f.Sync()
 }
 
-// isRefusal reports whether a system call failed with err because a sandbox blocked it. A sandbox may return any error
-// but, unlike a disk failure, it returns the same error for an invalid descriptor.
+// isRefusal reports whether err indicates that a sandbox blocked the system call. A sandbox may return any error, so
+// isRefusal repeats the call with an invalid descriptor: a sandbox returns the same error again, whereas a failing disk
+// does not.
 func isRefusal(err error, call func(fd int) error) bool {
 	if err == nil {
 		return false

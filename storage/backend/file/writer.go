@@ -20,10 +20,9 @@ import (
 // Smaller files are synced soon anyway.
 const minWriteback = 1 << 20
 
-// maxWrite is the largest number of bytes in one write. For a larger write, Linux allocates a
-// larger contiguous block of page cache. Such blocks are scarce, and a virtual machine may have
-// returned them to its host. In that case writes of 256 KiB cost 2.6 times as much CPU time, and
-// writes of 1 MiB four times as much.
+// maxWrite is the maximum size in bytes of a single write. Larger writes make Linux allocate larger contiguous blocks
+// of page cache, which are scarce and which a virtual machine may have returned to its host. When that happens, 256 KiB
+// writes use 2.6 times as much CPU time, and 1 MiB writes four times as much.
 const maxWrite = 64 << 10
 
 // partWriter streams a part into the partial file through a single buffer. It updates the checksum after each read,
@@ -33,8 +32,8 @@ type partWriter struct {
 	p    *objectFolder
 	file *os.File
 	up   backend.Upload
-	// writing serializes writes only to save CPU time: Linux allows one write per file at a time, and other writers
-	// spin.
+	// writing serializes writes to the file. This is only to save CPU time: Linux allows one write per file at a time
+	// and makes other writers spin.
 	writing *sync.Mutex
 	// number and offset give the position of the part, and size is its maximum length.
 	number       int
@@ -50,7 +49,7 @@ type partWriter struct {
 	// their checksum.
 	length int64
 	crc    uint64
-	// part is the result once committed.
+	// part describes the written part. It is valid after a successful Commit.
 	part      backend.Part
 	committed bool
 	// lost is the error from a failed close. If it is set, the part cannot be committed.

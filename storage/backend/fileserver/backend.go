@@ -7,8 +7,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// Operations holds the functions that each protocol provides. They do not check the guard, and take the credentials
-// from their arguments.
+// Operations holds the protocol-specific implementations of the Backend methods. They perform no access checks and take
+// their credentials from their arguments.
 type Operations struct {
 	Stat          func(context.Context, backend.Location) (backend.Info, error)
 	Open          backend.OpenFunc
@@ -19,14 +19,15 @@ type Operations struct {
 	Rename        func(ctx context.Context, from, to backend.Location) error
 }
 
-// Backend implements the methods common to all file servers. Each one checks the [Publisher]'s guard first.
+// Backend implements the methods common to all file servers. Each method first checks access with the [Publisher]'s
+// Guard.
 type Backend struct {
 	Publisher
 	unguarded Operations
 	clocks    *clockCache
 }
 
-// NewBackend returns a Backend for a protocol client to embed.
+// NewBackend returns a Backend to be embedded in a protocol-specific client.
 func NewBackend(publisher Publisher, operations Operations) Backend {
 	return Backend{Publisher: publisher, unguarded: operations, clocks: &clockCache{readings: map[string]clockReading{}}}
 }

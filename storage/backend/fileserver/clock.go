@@ -28,7 +28,7 @@ const (
 	removalTimeout = 10 * time.Second
 )
 
-// clockReading is the result of [Backend.ClockOffset] at a certain time.
+// clockReading is a cached result of [Backend.ClockOffset], along with the time it was measured.
 type clockReading struct {
 	at     time.Time
 	offset time.Duration

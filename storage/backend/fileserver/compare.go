@@ -23,24 +23,25 @@ const (
 	differs                         // the file has a different byte, or is longer than the source
 )
 
-// comparison is the result of reading a file back.
+// comparison is the result of reading back an uploaded file and comparing it with the source.
 type comparison struct {
 	result compareResult
-	// equal is the offset up to which the file equals the source.
+	// equal is the end offset of the data that matches the source.
 	equal int64
 }
 
-// isPrefix reports whether the file equals the source up to the end of the range or of the file.
+// isPrefix reports whether everything that was read matches the source, even if the file ended before the end of the
+// range.
 func (c comparison) isPrefix() bool { return c.result == matches || c.result == short }
 
-// contradicts reports whether the file is known not to match the range.
+// contradicts reports whether the file is known to differ from the source or to be too short.
 func (c comparison) contradicts() bool { return c.result == differs || c.result == short }
 
 // readBack compares the range [from, to) of a file with the source. If the range reaches the end of
 // the source, the file must end there too.
 func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 	result := comparison{equal: from}
-	// Open the source first, because the server may time out if its data is not read promptly.
+	// Open the source before the remote file, because the server may time out if we don't start reading promptly.
 	var source io.ReadCloser = http.NoBody
 	if from < to {
 		var err error

@@ -13,14 +13,14 @@ type Conn interface {
 	// Names returns the names of the destination and the file being written, in the form that the other methods accept.
 	// They are equal if there is no temporary file.
 	Names() (destination, partial string)
-	// Traits describes the server. It is called only after an operation.
+	// Traits describes the server's behavior. It is only called after at least one operation has been performed.
 	Traits() Traits
 
 	// Lookup stats a file. If the server rejects the request, Lookup returns an unknown Entry, not an error.
 	Lookup(name string) (Entry, error)
-	// Read reads a file starting at offset from. At most one byte past offset to is read. Read and the reader return a
-	// [Refusal] if the server does not allow reading. EOF is reliable only if the reader is then closed without an
-	// error.
+	// Read returns a reader for a file, starting at offset from. The caller reads at most one byte past the end offset.
+	// Both Read and the reader return a [Refusal] if the server does not allow reading. An EOF can be trusted only if
+	// the subsequent Close succeeds.
 	Read(name string, from, to int64) (io.ReadCloser, error)
 	// Write writes the upload's content to a file and closes it. At offset 0 it creates or truncates the file, and
 	// creates missing folders. If the offset is at the end of the content, it only makes the file durable. It calls
@@ -29,8 +29,8 @@ type Conn interface {
 	// It returns a [Refusal] if the server will not open the file, a [StartOver] error if the server cannot resume, and
 	// [ErrNotStored] if the server fails to close the file.
 	Write(name string, opts WriteOptions) (Written, error)
-	// SetAttributes sets a written file's modification time and permissions, as far as the server allows. own describes
-	// the written file, and replaced describes the file it will replace.
+	// SetAttributes sets an uploaded file's modification time and permissions, to the extent that the server allows.
+	// The own and replaced arguments describe the uploaded file and the file it will replace.
 	SetAttributes(name string, own, replaced Entry) error
 	// Rename renames a file. If it returns a [Refusal], the publisher determines the cause and tries a fallback.
 	Rename(from, to string, overwrite Overwrite) error
@@ -46,22 +46,23 @@ type Conn interface {
 // Traits describes the server-specific behavior that the publisher depends on.
 type Traits struct {
 	Resume Resume
-	// Syncs is true if the server can flush a file to disk. This implies a real file system, where the bytes after a
-	// matching prefix can be overwritten.
+	// Syncs is true if the server can flush a file to disk. This implies a real file system, so a resumed upload can
+	// keep the correct prefix of a file and overwrite the rest.
 	Syncs bool
 	// Conforms is true if the server is known to follow its protocol: a rename replaces a file only when asked to, and
 	// a resumed file keeps its earlier bytes.
 	Conforms bool
-	// CreatesExclusively is true if the protocol supports [WriteOptions.Exclusive].
+	// CreatesExclusively is true if the protocol can create a file only if it does not exist yet; see
+	// [WriteOptions.Exclusive].
 	CreatesExclusively bool
 	// Overwrites is true if Rename can always replace a file, so the old file never has to be moved aside.
 	Overwrites bool
 	// VagueRefusals is true if the server replies the same way for missing and inaccessible files.
 	VagueRefusals bool
-	// ZeroMayBeUnknown is true if a size that the server omits is reported as 0.
+	// ZeroMayBeUnknown is true if a reported size of 0 may mean that the server did not provide a size.
 	ZeroMayBeUnknown bool
-	// ReadUnsized is true if a file of unknown size must always be read back. Otherwise the server's confirmation is
-	// sufficient for a file written without interruption.
+	// ReadUnsized is true if an uploaded file must always be read back and verified when the server does not report its
+	// size. Otherwise the server's confirmation is sufficient for an uninterrupted upload.
 	ReadUnsized bool
 }
 
@@ -69,10 +70,11 @@ type Traits struct {
 type Resume int
 
 const (
-	// ResumeNever is for a protocol that cannot append. Only a complete file is kept.
+	// ResumeNever is for protocols that cannot append. An interrupted upload starts over unless the file was completely
+	// written.
 	ResumeNever Resume = iota
-	// ResumeAtSize continues at the size that the server reports, unless the last bytes differ from
-	// the source.
+	// ResumeAtSize resumes at the file size reported by the server, provided that the end of the file matches the
+	// source.
 	ResumeAtSize
 	// ResumeVerified resumes after the bytes that were synced, or that match the source when read back. The size alone
 	// is unreliable: after a power failure, a file can have its full size but contain zeros.
@@ -85,8 +87,8 @@ type Entry struct {
 	Exists, Missing bool
 	// Dir is true if the name exists and is a folder.
 	Dir bool
-	// File is valid only if the name exists. If it has a modification time, that time can be used to recognize a file
-	// that the upload renamed, without reading it back.
+	// File is valid only if Exists is true. Its modification time, if set, is used to recognize an already renamed
+	// upload without reading it back.
 	File
 }
 
@@ -98,10 +100,10 @@ func (e Entry) isSameAs(o *Entry) bool {
 
 // WriteOptions are the arguments of [Conn.Write].
 type WriteOptions struct {
-	// Offset is where writing begins, both in the content and in the file.
+	// Offset is the position at which writing starts, in both the source and the remote file.
 	Offset int64
-	// Content is the content of an in-place upload, starting at Offset, if the publisher already opened it. If it is
-	// nil, Write opens the content.
+	// Content is the source data starting at Offset, if the caller has already opened it for an in-place upload. If it
+	// is nil, Write opens the source itself.
 	Content io.Reader
 	// Exclusive tells the server to fail if the file exists.
 	Exclusive bool
@@ -119,7 +121,7 @@ type Written struct {
 	// Replaced is true if the server atomically replaced the destination with the whole content, without a temporary
 	// file. This is allowed only if the upload may overwrite files.
 	Replaced bool
-	// Open describes the file just before it was closed, if the protocol supports that.
+	// Open holds the file's attributes from just before it was closed, if the protocol can report them.
 	Open Entry
 	// Acknowledged is true if the server confirmed every byte, not just the end of the transfer.
 	Acknowledged bool
@@ -140,7 +142,8 @@ type Overwrite int
 const (
 	// OverwriteNever keeps the existing file, if the protocol can request that.
 	OverwriteNever Overwrite = iota
-	// OverwriteIfAppeared replaces the file. It is used when the file did not exist at the last check.
+	// OverwriteIfAppeared replaces any existing file. It is used when the target did not exist at the last check but
+	// may have been created since.
 	OverwriteIfAppeared
 	// OverwriteExisting replaces the file, which probably exists.
 	OverwriteExisting

@@ -18,12 +18,12 @@ func errFolder() error {
 
 func errNotReopened() error { return StartOver("cannot reopen the partial file on the server") }
 
-// UseInPlace is the hint that suggests writing without a temporary file. Moves do not support that, so it includes a
-// workaround.
+// UseInPlace is an error hint that suggests uploading without a temporary file. It includes a workaround for moves,
+// which do not support --inplace.
 const UseInPlace = "use --inplace (to move a file: cp --inplace, verify with check, then remove the source with rm)"
 
-// errTaken returns the error for a temporary file that disappeared from the server after it was
-// closed. The error's code prevents the content from being sent again.
+// errTaken returns the error for a temporary file that disappeared from the server after it was closed. The server may
+// have already processed the file, so the error code prevents a retry, which could deliver it twice.
 func errTaken(traits Traits) error {
 	e := errcode.Errorf(errcode.MaybeDuplicate, "server removed the temporary file as soon as it was closed")
 	if traits.Resume == ResumeNever { // such servers do not support in-place uploads
@@ -34,8 +34,8 @@ func errTaken(traits Traits) error {
 	return e
 }
 
-// errInterrupted returns the error for an interrupted in-place upload whose file is gone or
-// unreadable, so that the server may have processed it already.
+// errInterrupted returns the error for an interrupted in-place upload whose file is now missing or unreadable, which
+// means that the server may already have processed it.
 func errInterrupted() error {
 	return errcode.Errorf(errcode.MaybeDuplicate,
 		"upload was interrupted and the file is missing or unreadable; the server may have processed all or part of it")

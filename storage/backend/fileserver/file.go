@@ -24,8 +24,8 @@ type File struct {
 // UnknownFile is a File for which the server reported no attributes.
 var UnknownFile = File{Size: content.UnknownSize}
 
-// Answer returns the response to req, without a body, or an error if the file is not the requested version. Versions
-// are compared only by size and modification time.
+// Answer builds the response to req from the file's attributes, leaving the body to the caller. It returns an error if
+// the size or modification time shows that the file is not the requested version.
 func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	now := time.Now().UTC().Truncate(time.Second)
 	r := &backend.Response{
@@ -65,7 +65,8 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	return r, nil
 }
 
-// Announce is like Answer, for a file that is not open yet. It also calls req.BeforeOpen.
+// Announce is like Answer, but is called before the file is opened. It also calls req.BeforeOpen, which gives the
+// caller a chance to prevent the open.
 func (f File) Announce(req backend.Request) (*backend.Response, *errcode.Error) {
 	r, e := f.Answer(req)
 	if e != nil || req.BeforeOpen == nil || req.DescribesOnly() {

@@ -16,9 +16,8 @@ import (
 // The size that an SFTP or FTP server reports is only a hint. For gateways, mainframes and generated files it may be 0,
 // too small, too large or missing. Only the protocol's end-of-file signal is reliable.
 
-// smallFile is the size limit for reading ahead. A file whose reported size is within the limit is
-// read before its response is returned. The response then has the true size, so a wrong reported
-// size does not cost a second request.
+// smallFile is the maximum reported size of a file that is read into memory before the response is returned. The
+// response can then carry the actual size, which avoids a second request if the server reported the wrong one.
 const smallFile = backend.SmallFile
 
 // FileStream reads an open file on an SFTP or FTP server, starting at the response's offset.
@@ -57,7 +56,7 @@ func (f File) Deliver(ctx context.Context, t *network.Transport, host string, re
 	return readAhead(ctx, host, r)
 }
 
-// readAhead reads a file that is reported to be small, and sets its actual size.
+// readAhead reads a supposedly small file into memory and updates r with its actual size.
 func readAhead(ctx context.Context, host string, r *backend.Response) *errcode.Error {
 	var head bytes.Buffer
 	head.Grow(int(max(r.Size, 0)) + bytes.MinRead)
@@ -79,8 +78,8 @@ func readAhead(ctx context.Context, host string, r *backend.Response) *errcode.E
 		_ = rest.Close()
 		return network.Describe(ctx, err, host)
 	}
-	// Bytes read before an error are still delivered, so that the download can resume after them.
-	// The rest of the body repeats the error.
+	// Deliver the bytes that were read before any error, so that the download can resume after them. Reading further
+	// returns the same error again.
 	r.Body = struct {
 		io.Reader
 		io.Closer
@@ -93,8 +92,8 @@ type fileBody struct {
 	FileStream
 	// file holds the attributes that the server reported when the file was opened.
 	file File
-	// at is the offset of the next byte. end is the end of the range, or content.UnknownSize if the
-	// file is read to its end regardless of its size.
+	// at is the offset of the next byte to read. end is the end offset of the range, or content.UnknownSize to read
+	// until EOF.
 	at, end int64
 	// growing allows the file to be appended to while it is read.
 	growing bool

@@ -27,8 +27,8 @@ import (
 type Publisher struct {
 	// Protocol is the upload protocol reported for transfers.
 	Protocol outgoing.Protocol
-	// NewConn returns a Conn for an upload that writes the file at the URL partial. That URL may
-	// belong to an earlier destination of the upload, on another server.
+	// NewConn returns a Conn for writing the file at the URL partial. That file may be on a different server than u's
+	// destination, if the destination was changed after the upload began.
 	NewConn func(ctx context.Context, u *upload.Upload, partial string) (Conn, *errcode.Error)
 	// Guard is checked before each call. It is set by the backend's Bind method.
 	Guard backend.Guard
@@ -43,8 +43,8 @@ func (p Publisher) probe(context.Context, *upload.Upload) (upload.Choice, *uploa
 	return upload.Choice{Protocol: p.Protocol, Reason: "selected by the URL scheme"}, nil
 }
 
-// OpenSession checks the destination and chooses the name of the temporary file. It creates
-// nothing, because a crash before the name is recorded would leave that file behind.
+// OpenSession checks the destination and chooses a name for the temporary file. It does not create the file, which
+// would be orphaned by a crash before its name is recorded.
 func (p Publisher) OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure) {
 	return p.Guard.OpenSession(ctx, u, p.openSession)
 }
@@ -65,7 +65,7 @@ func (p Publisher) openSession(ctx context.Context, u *upload.Upload) (upload.Op
 	return upload.Opened{Session: outgoing.Session{URL: upload.PartialURL(destination, token)}}, nil
 }
 
-// FindSession returns how many bytes on the server can be trusted.
+// FindSession returns how many of the bytes already on the server are known to be valid.
 func (p Publisher) FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure) {
 	return p.Guard.FindSession(ctx, u, p.findSession)
 }
@@ -142,9 +142,10 @@ type attempt struct {
 	conn   Conn
 	// partial is the file that is being written: the temporary file, or the destination itself.
 	destination, partial string
-	// exposed is true if an in-place upload may have written to the destination.
+	// exposed is true if an in-place upload may already have modified the destination file.
 	exposed bool
-	// replaceable is the destination's state at the start of the attempt, or nil if any file may be replaced.
+	// replaceable is the destination's state at the start of the attempt. If it is not nil, the destination is replaced
+	// only if it has not changed since.
 	replaceable *Entry
 }
 
@@ -199,8 +200,8 @@ func (a *attempt) remove(name string) error {
 	return a.conn.Remove(name)
 }
 
-// noteReplaceable records the destination's current state for [upload.Upload.OnlyUnchanged], because it may change
-// during an upload that takes hours.
+// noteReplaceable records the destination's current state if [upload.Upload.OnlyUnchanged] is set, so that changes made
+// to it during a long upload can be detected.
 func (a *attempt) noteReplaceable() error {
 	if !a.upload.OnlyUnchanged || !a.upload.Replace {
 		return nil
@@ -221,7 +222,7 @@ func (a *attempt) checkDestination() (Entry, error) {
 	return there, a.mayWrite(there)
 }
 
-// mayWrite returns an error if the upload must not replace the entry at its destination.
+// mayWrite returns an error if the upload is not allowed to write to its destination, whose current state is given.
 func (a *attempt) mayWrite(there Entry) error {
 	traits := a.conn.Traits()
 	inPlace := a.upload.Outgoing.InPlace

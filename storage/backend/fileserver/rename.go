@@ -39,7 +39,8 @@ func (a *attempt) publish(closed Entry, resumed bool) error {
 	if err := a.checkNotTaken(refusal); err != nil {
 		return err
 	}
-	// Another client may have just created a file with this name.
+	// The rename may have been rejected because another client just created the destination. If so, report that
+	// instead.
 	if _, err := a.checkDestination(); err != nil {
 		return err
 	}
@@ -72,7 +73,8 @@ func (a *attempt) prepareRename(closed Entry) (there Entry, overwrite Overwrite,
 	return there, overwrite, a.conn.SetAttributes(a.partial, closed, there)
 }
 
-// checkNotTaken returns an error if a rename was rejected because the temporary file is gone.
+// checkNotTaken is called after the server rejects a rename. It returns an error if the reason is that the temporary
+// file is gone, for example because the server has already processed it.
 func (a *attempt) checkNotTaken(refusal error) error {
 	now, err := a.lookup(a.partial)
 	if err != nil {

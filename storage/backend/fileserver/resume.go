@@ -24,7 +24,7 @@ func (a *attempt) findPartial() (upload.Found, error) {
 		return a.resumeAtSize(there)
 	case ResumeNever:
 	}
-	// The size alone is not enough, because some servers preallocate the whole file when a write starts.
+	// Don't rely on the size alone, because some servers preallocate the whole file when a write starts.
 	if a.wasClosed() && (there.Size == a.upload.Size || there.Size == content.UnknownSize) {
 		return upload.Found{Offset: a.upload.Size}, nil
 	}
@@ -104,7 +104,8 @@ func (a *attempt) isRenamed(there Entry) (bool, error) {
 	case u.Replace && u.Session.Offset == 0:
 		return false, nil // probably the old file; replacing it is harmless
 	}
-	// When replacing, size and time are not enough to distinguish the uploaded file from the old one.
+	// If the upload replaces an existing file, the size and modification time are not enough to tell the new file from
+	// the old one.
 	expected := a.wasClosed() && !u.Replace
 	hasTime := !there.Modified.IsZero()
 	if expected && hasTime && there.Modified.Unix() == u.Outgoing.SourcePin.Modified.Unix() {
@@ -141,8 +142,8 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	case !there.Missing && end != content.UnknownSize:
 		read, err = a.readBack(a.destination, 0, end)
 	}
-	// remains is true if the file is known to still be on the server, so no consumer has picked it up. This is not
-	// known for a file that has the full size but cannot be read.
+	// remains is true if the file is definitely still on the server, meaning that no consumer has picked it up. We
+	// can't be sure of that for a file that has the full size but is unreadable.
 	remains := read.result == differs || (0 <= there.Size && there.Size < u.Size)
 	switch {
 	case err != nil:

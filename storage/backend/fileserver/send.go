@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// headSize is how many bytes are read back at the beginning of a resumed file.
+	// headSize is the number of bytes at the start of a resumed file that are read back for verification.
 	headSize = 128 << 10
-	// seamSize is how many bytes are read back after the offset at which bytes were appended.
+	// seamSize is the number of bytes after the resume offset that are read back to verify an append.
 	seamSize = 64 << 10
 )
 
@@ -23,7 +23,8 @@ const (
 func (a *attempt) sendPartial(from int64, progress upload.Progress) error {
 	written, err := a.conn.Write(a.partial, WriteOptions{Offset: from, Progress: progress})
 	if isRefusal(err) && !written.Begun {
-		// Some servers do not allow a file to be reopened.
+		// Some servers do not allow an existing file to be opened for writing again. That explains the rejection only
+		// if the file exists, so check first unless we are resuming.
 		if from == 0 {
 			there, lookupErr := a.lookup(a.partial)
 			if lookupErr != nil || !there.Exists {
@@ -62,15 +63,15 @@ func (a *attempt) sendPartial(from int64, progress upload.Progress) error {
 func (a *attempt) sendInPlace(from int64, progress upload.Progress) (err error) {
 	defer func() {
 		if a.exposed && errcode.Has(err, errcode.SourceChanged) {
-			// The failure is permanent and this upload wrote the file, so remove it. Ignore removal errors and report
-			// the original one.
+			// The source changed, so the upload cannot succeed. Remove the partial data that it wrote to the
+			// destination, and report the original error even if that fails.
 			_ = a.remove(a.destination)
 		}
 	}()
 	written, err := a.writeInPlace(from, from > 0, progress)
 	if errcode.Has(err, errcode.SessionLost) {
-		// The server cannot resume. FindSession verified that the file contains only bytes from the source, so
-		// truncating it loses nothing.
+		// The server cannot resume, so start over. Truncating the file is safe, because FindSession verified that it
+		// contains only data from the source.
 		from = 0
 		written, err = a.writeInPlace(0, true, progress)
 	}
@@ -98,8 +99,8 @@ func (a *attempt) sendInPlace(from int64, progress upload.Progress) (err error) 
 	return nil
 }
 
-// writeInPlace writes directly to the destination. Unless the upload may replace a file, a new file is created
-// exclusively where possible. compared is true if FindSession verified that the file from an earlier attempt is a
+// writeInPlace writes directly to the destination. Unless overwriting is allowed, it creates the file exclusively if
+// the protocol supports that. compared is true if FindSession verified that the file left by an earlier attempt is a
 // prefix of the source.
 func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progress) (Written, error) {
 	u := a.upload
@@ -160,8 +161,8 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 	u := a.upload
 	traits := a.conn.Traits()
 
-	// Servers that are backed by an object store know the size only after the file is closed, so
-	// the size of the open file is used only if there is no other.
+	// Servers backed by an object store only know a file's size after it is closed, so use the size reported for the
+	// open file only as a fallback.
 	described := closed
 	if !closed.Exists && written.Open.Exists {
 		described = written.Open
@@ -170,7 +171,8 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 		return a.damaged(fmt.Sprintf("server has %d bytes, but %d were sent", described.Size, u.Size))
 	}
 
-	// If suspect is set, everything from offset trusted onward must be read back.
+	// If suspect is true, only the bytes before the trusted offset are known to be good, and the rest must be read
+	// back.
 	var suspect bool
 	var trusted int64
 	switch {
@@ -184,8 +186,9 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 	}
 
 	if closed.Missing && !u.Outgoing.InPlace {
-		// The server may just be hiding the temporary file, in which case the rename will succeed. But such a server
-		// may also be hiding an existing destination, which the rename would replace.
+		// The temporary file was not found, but the server may just be hiding it, in which case the rename will
+		// succeed. Such a server may also hide an existing destination, so try the rename only if it cannot overwrite a
+		// file by accident.
 		mayRename := u.Replace || traits.Conforms || traits.VagueRefusals
 		if suspect || !mayRename {
 			return errTaken(traits)
@@ -198,13 +201,15 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 	case from == 0, traits.Conforms:
 		return nil
 	}
-	// Some servers resume by replacing the file with one that has zeros before the offset. That may also have happened
-	// in an earlier attempt that stopped before this check.
+	// When asked to resume, some servers replace the file with one that is zero-filled up to the offset. Verify the
+	// start of the file, since that may also have happened in an earlier attempt that was interrupted before this
+	// check.
 	if err := a.verify(0, min(from, headSize), false); err != nil {
 		return err
 	}
 	if written.Appended {
-		// If the server reported a wrong size, the data was appended at the wrong offset.
+		// Verify the data around the resume offset. If the server reported the wrong size, the data was appended in the
+		// wrong place.
 		return a.verify(max(from-tailSize, 0), min(from+seamSize, u.Size), false)
 	}
 	return nil
@@ -236,7 +241,8 @@ func (a *attempt) verify(from, to int64, required bool) error {
 	return nil
 }
 
-// damaged returns the error for a closed file that cannot be trusted.
+// damaged returns the error to report when the uploaded file may have the wrong content. For a temporary file, the
+// error makes the upload start over.
 func (a *attempt) damaged(cause string) error {
 	if a.upload.Outgoing.InPlace {
 		return errIncomplete(cause)

@@ -30,9 +30,9 @@ type body struct {
 	conn   *conn
 	path   string
 	info   fileserver.File
-	// undescribed holds the server's "file unavailable" reply to SIZE or MDTM, if it sent one.
+	// undescribed is the "file unavailable" error that the server returned for SIZE or MDTM, if any.
 	undescribed error
-	// data is nil if no content was requested. ended is set once data is closed.
+	// data is the data connection, or nil if no content was requested. ended is set once it is closed.
 	data  *dataConn
 	ended bool
 	// from is the offset of the first byte, and at is the offset of the next byte.
@@ -43,7 +43,8 @@ type body struct {
 }
 
 // describe requests the file's size and modification time. If the server reports neither, describe changes to the
-// file's folder and retries, because some servers accept only bare file names. curl and wget always do that.
+// file's folder and retries, because some servers accept only bare file names. (curl and wget always change folder
+// first.)
 func (b *body) describe() (info fileserver.File, refusal, err error) {
 	info, refusal, err = b.conn.stat(b.path)
 	folder, name := path.Split(b.path)
@@ -70,8 +71,8 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	if err != nil {
 		return nil, err
 	}
-	// If SIZE and MDTM are rejected for a file whose size was known earlier, the file is gone. Otherwise try RETR
-	// anyway, because some servers reject SIZE with 550 for files that they do send.
+	// If the server rejects SIZE and MDTM for a file whose size it reported earlier, the file was removed. Otherwise
+	// try RETR anyway, because some servers reply 550 to SIZE even for files that can be downloaded.
 	if code := codeOf(refusal); info == fileserver.UnknownFile && (code == codeFileUnavailable || code == codeFileBusy) {
 		if code == codeFileUnavailable && req.Size >= 0 {
 			return nil, refusal
@@ -127,8 +128,9 @@ func (b *body) Read(p []byte) (int, error) {
 	return 0, io.EOF
 }
 
-// endsAt reports whether the file really ends at size, short of its reported size. Servers also confirm transfers that
-// were truncated in transit, so endsAt requests the file again from the last byte and expects exactly one byte.
+// endsAt reports whether the file really ends at size, which is less than its reported size. Servers report success
+// even for transfers that were truncated in transit, so endsAt requests the file again starting at offset size-1 and
+// expects exactly one byte.
 func (b *body) endsAt(size int64) bool {
 	if size == 0 {
 		return false

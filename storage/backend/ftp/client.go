@@ -35,8 +35,8 @@ const openTimeout = time.Minute
 type Client struct {
 	fileserver.Backend
 
-	// Gateway, if not nil, opens an ftp:// URL through an HTTP proxy that rejected a tunnel request. noTunnel is the
-	// error from that request.
+	// Gateway, if not nil, fetches an ftp:// URL through an HTTP proxy after the proxy has refused to open a tunnel.
+	// noTunnel is the error from the tunnel request.
 	Gateway func(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error)
 
 	// transports is keyed by scheme.
@@ -80,8 +80,8 @@ func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend,
 	return &bound, nil
 }
 
-// statFile is Stat without the guard. Some servers send files for which they reject SIZE and MDTM. Stat reports such a
-// file as missing, although Open would succeed.
+// statFile implements Stat without the access check. Some servers reject SIZE and MDTM for files that can be
+// downloaded. Such a file is reported as missing, even though Open would succeed.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	req := at.Request()
 	req.Method = http.MethodHead
@@ -103,8 +103,8 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	return r, err
 }
 
-// openBody is like Open, but also returns the stream from which the response body reads. There is
-// no such stream if the file comes through the Gateway.
+// openBody is like Open, but also returns the stream underlying the response body. The stream is nil if the file is
+// fetched through the Gateway.
 func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *backend.Response, error) {
 	u, err := c.parse(req.URL)
 	if err != nil {
@@ -139,7 +139,8 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	return b, r, nil
 }
 
-// find opens a file. If restart is false, reading starts at the first byte.
+// find opens a file on the server. The restart argument selects whether to send REST to start at the requested offset;
+// if it is false, the file is read from the beginning.
 func (c *Client) find(ctx context.Context, req backend.Request, u *url.URL, restart bool) (b *body, r *backend.Response, err error) {
 	_, err = c.command(ctx, c.accountFor(req, u), func(on *conn) (err error) {
 		b = &body{client: c, conn: on, path: pathOf(u)}

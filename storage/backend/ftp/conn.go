@@ -34,8 +34,8 @@ type conn struct {
 	dataTLS func() *tls.Config
 	// features is the reply to FEAT.
 	features reply
-	// home is the login folder, or "" if it is not known yet. away is set while the current folder
-	// differs from home.
+	// home is the initial working directory after login, or "" if it is not known yet. away is true while the
+	// connection is in a different directory.
 	home string
 	away bool
 	// missedFolder is set if the server rejected the last CWD.
@@ -44,9 +44,10 @@ type conn struct {
 	lost bool
 	// idle is the timer that closes the connection if it stays in the pool for too long.
 	idle *time.Timer
-	// pass is the host limiter's permit for the connection's current user.
+	// pass is the host limiter permit held by the operation that is currently using the connection.
 	pass *hostgate.Pass
-	// counted registers the connection with the host limiter, which may close it while it is idle.
+	// counted registers the connection with the host limiter, so that it counts toward the host's connection limit. The
+	// limiter may close the connection while it is idle.
 	counted *hostgate.Conn
 	// closing is set once the server has replied with 421.
 	closing bool
@@ -176,7 +177,8 @@ func (c *conn) inStep() bool {
 	return !c.lost
 }
 
-// timeArgument matches a name that MDTM would interpret as a time to set, followed by another name.
+// timeArgument matches file names that MDTM would misinterpret as a request to set a file's time: a timestamp followed
+// by a space.
 var timeArgument = lazyregexp.New(`^\d{8}\S* `)
 
 // stat requests a file's size and modification time. If the server rejects either request, that value stays unknown,
@@ -201,7 +203,7 @@ func (c *conn) size(name string) (size int64, refusal, err error) {
 	return content.UnknownSize, nil, err
 }
 
-// modTime sends MDTM. earlier is the negative reply to SIZE, or nil. See stat for the results.
+// modTime sends MDTM. earlier is the error from a rejected SIZE command, or nil. The results are the same as for stat.
 func (c *conn) modTime(name string, earlier error) (modified time.Time, refusal, err error) {
 	if timeArgument().MatchString(name) {
 		name = "./" + name

@@ -12,14 +12,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// firstDialTimeout is the timeout for connecting to the port returned by the first passive command. Firewalls that do
-// not understand EPSV drop packets to that port.
+// firstDialTimeout is the dial timeout for the first passive mode that is tried. It is needed because firewalls that do
+// not understand EPSV silently drop packets to the data port.
 const firstDialTimeout = 5 * time.Second
 
 // dataConn is a data connection for a command that the server accepted.
 type dataConn struct {
 	net.Conn
-	// accepted is the first reply to the command.
+	// accepted is the server's initial reply to the command that started the transfer.
 	accepted *reply
 }
 
@@ -52,14 +52,15 @@ func (c *conn) start(data *dataConn, command, argument string, offset int64) (er
 		if _, err := c.optional("REST", strconv.FormatInt(offset, 10)); err != nil {
 			return err
 		}
-		// If the command fails, the server may apply the offset to the next file.
+		// Don't reuse the connection if the command fails, because the server might apply the REST offset to the next
+		// transfer.
 		defer func() { c.lost = c.lost || err != nil }()
 	}
 	if err := c.send(command, argument); err != nil {
 		return err
 	}
 	if c.dataTLS != nil {
-		// Some servers wait for the handshake before they reply, and others reply first.
+		// Do the TLS handshake in the background. Some servers wait for it before they reply, and others reply first.
 		secured := tls.Client(data.Conn, c.dataTLS())
 		data.Conn = secured
 		panics.Go(c.ctx, func() { _ = secured.Handshake() }) // Read and Write return any handshake error

@@ -9,7 +9,7 @@ import (
 	"godwit/storage/backend/fileserver"
 )
 
-// createFolders is CreateFolders without the guard.
+// createFolders implements CreateFolders without the access check.
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	u, invalid := c.parse(at.URL())
 	if invalid != nil {

@@ -54,7 +54,7 @@ func parseMLSD(line string, _ time.Time) (backend.Info, bool) {
 	return entry, name != ""
 }
 
-// factWithoutSpaces matches facts whose last value cannot contain a space.
+// factWithoutSpaces matches a list of MLSD facts that ends with a fact whose value cannot contain spaces.
 var factWithoutSpaces = lazyregexp.New(`(?i)(^|;)(type=[a-z]+|(size|sizd|modify|create|perm|unique|unix\.(mode|uid|gid))=[^;]*|` +
 	`unix\.(owner|group)=\d+)$`)
 
@@ -149,7 +149,7 @@ func unixTime(date string, now time.Time) (time.Time, time.Duration) {
 		return t, time.Minute
 	}
 	for year := now.Year() + 1; year >= now.Year()-1; year-- {
-		// The server's time zone may be ahead.
+		// Allow times slightly in the future, because the server's time zone may be ahead of ours.
 		if t, err := time.Parse("2006 Jan 2 15:04", strconv.Itoa(year)+" "+date); err == nil && t.Before(now.Add(2*day)) {
 			return t, time.Minute
 		}

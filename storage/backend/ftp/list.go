@@ -19,7 +19,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// listFolder is List without the guard. It uses MLSD, falling back to LIST if the server does not support it.
+// listFolder implements List without the access check. It uses MLSD, falling back to LIST if the server does not
+// support it.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	u, err := c.parse(at.URL())
 	if err != nil {
@@ -103,7 +104,8 @@ func (l *lister) list(ctx context.Context, on *conn, add func(backend.Info) erro
 const maxLinks = 1 << 20
 
 // sendMLSD lists the current folder and returns the number of entry lines. ProFTPD omits broken symlinks from MLSD, so
-// they are added from LIST. Otherwise a sync would delete the copies of a symlink whose target is temporarily missing.
+// they are fetched with LIST. Otherwise a sync would delete the destination's copy of a symlink whose target is
+// temporarily missing.
 func (l *lister) sendMLSD(ctx context.Context, on *conn, add func(backend.Info) error) (int, error) {
 	omitted := map[string]backend.Info{}
 	if l.allLinks {
@@ -132,9 +134,9 @@ func (l *lister) sendMLSD(ctx context.Context, on *conn, add func(backend.Info) 
 
 // sendLIST lists the current folder.
 func (l *lister) sendLIST(ctx context.Context, on *conn, parse lineParser, add func(backend.Info) error) error {
-	// Without -a many servers hide names that begin with a dot. Other servers treat -a as a name.
+	// Try "LIST -a" first, because many servers otherwise hide dotfiles. Some servers treat -a as a file name, though.
 	lines, err := l.transfer(ctx, on, "LIST", "-a", parse, add)
-	// Retry without -a if nothing was found, but not after other transient failures.
+	// Retry without -a if the listing was empty or not found, but not after other transient failures.
 	notFound := err == nil || isPermanent(err) || codeOf(err) == codeFileBusy
 	if lines == 0 && !on.lost && notFound {
 		_, err = l.transfer(ctx, on, "LIST", "", parse, add)

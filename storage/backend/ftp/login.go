@@ -26,7 +26,7 @@ const (
 	codeLoggedIn = 230
 	// codeInvalidLogin indicates a rejected login, even though 4xx codes normally indicate transient failures.
 	codeInvalidLogin = 430
-	// The anonymous login is used when there are no credentials.
+	// Credentials for anonymous login, used when none are provided.
 	anonymousUser     = "anonymous"
 	anonymousPassword = "anonymous@"
 )
@@ -34,7 +34,7 @@ const (
 // account holds the settings that requests must have in common to share connections.
 type account struct {
 	scheme string
-	// host is the server without a port, and address is the server with its port.
+	// host is the server's host name, and address is its host:port.
 	host, address  string
 	gate           hostlimit.Key
 	user, password string
@@ -59,8 +59,8 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 	return to
 }
 
-// connect connects to a server and logs in. An ftps URL does not specify when TLS begins, so TLS
-// begins immediately unless the port is the standard FTP port or the server sends a greeting first.
+// connect connects to a server and logs in. An ftps URL does not say whether TLS is implicit or explicit, so connect
+// uses implicit TLS unless the port is the standard FTP port or the server sends a plaintext greeting.
 func (c *Client) connect(ctx context.Context, to account, pass *hostgate.Pass) (on *conn, err error) {
 	err = c.transports[to.scheme].Logins.Connect(ctx, to, func() (err error) {
 		explicit := strings.HasSuffix(to.address, ":"+explicitPort)
@@ -124,8 +124,8 @@ func (c *conn) logIn(explicit bool) error {
 			return err
 		}
 	}
-	// Even if the server needs no login, log in as a named user, because the server may have an
-	// account for that user.
+	// If a user name was given, log in even if the server does not require it, because the server may have an account
+	// for that user.
 	if greeting.code != codeLoggedIn || c.account.user != anonymousUser {
 		if err := c.authenticate(); err != nil && (greeting.code != codeLoggedIn || !isPermanent(err)) {
 			return c.loginFailed(err)
@@ -189,8 +189,8 @@ func (c *conn) configure() error {
 	return c.setupFailed(err, "server does not support encrypted data connections")
 }
 
-// setupFailed converts a negative reply received during connection setup. If the failure is permanent, the error
-// message starts with the text in permanent. Errors that are not replies are returned unchanged.
+// setupFailed converts a negative reply received during connection setup to an *errcode.Error. The permanent argument
+// is the message prefix to use for a permanent failure. Other errors are returned unchanged.
 func (c *conn) setupFailed(err error, permanent string) error {
 	r, ok := errors.AsType[*reply](err)
 	if !ok {

@@ -19,14 +19,14 @@ type quirks struct {
 	since time.Time
 
 	mu sync.Mutex
-	// breaks counts, for each command, how often the server closed the connection instead of
-	// replying. The count is -1 once the server has replied to the command.
+	// breaks counts, for each command, how often the server closed the connection instead of replying. It is set to -1
+	// once the server replies to the command, which shows that the command is safe to send.
 	breaks map[string]int
 	// pasvFirst is set if PASV worked after EPSV failed.
 	pasvFirst bool
 }
 
-// quirksOf returns the quirks of an account's server.
+// quirksOf returns the known quirks of the server that the account connects to.
 func (c *Client) quirksOf(to account) *quirks {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -23,7 +23,7 @@ func (c *uploadConn) Read(name string, from, to int64) (io.ReadCloser, error) {
 	return r, nil
 }
 
-// readBack reads back an uploaded file. left is the number of bytes still expected.
+// readBack is a reader for verifying an uploaded file. left is the number of bytes still expected.
 type readBack struct {
 	owner *uploadConn
 	data  *dataConn
@@ -48,8 +48,8 @@ func (r *readBack) Read(p []byte) (int, error) {
 	return n, errcode.Errorf(errcode.Reset, "connection lost while reading the file back")
 }
 
-// Close aborts the transfer. Some servers then close the control connection, so it is returned to the pool, where the
-// next operation checks it.
+// Close aborts the transfer. Some servers respond by closing the control connection, so Close returns that connection
+// to the pool, where it is checked before its next use.
 func (r *readBack) Close() error {
 	c := r.owner
 	c.dog.Allow(confirmTimeout)

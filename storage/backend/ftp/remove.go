@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// removeFile is Remove without the guard.
+// removeFile implements Remove without the access check.
 func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	u, err := c.parse(at.URL())
 	if err != nil {
@@ -41,7 +41,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	return errcode.Errorf(errcode.StatusRetry, "temporarily unable to remove file: %v", err)
 }
 
-// removeFolder is RemoveFolder without the guard.
+// removeFolder implements RemoveFolder without the access check.
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	u, err := c.parse(at.URL())
 	if err != nil {

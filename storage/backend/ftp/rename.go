@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// renameFile is Rename without the guard. It first checks that the target does not exist, because most servers would
-// overwrite it.
+// renameFile implements Rename without the access check. It first verifies that the target does not exist, because most
+// servers would overwrite it.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
 	to.Place = place.Of(strings.TrimSuffix(to.URL(), "/"))
 	target, err := c.parse(to.URL())

@@ -15,7 +15,7 @@ func (c *Client) SetModTime(ctx context.Context, at backend.Location, change bac
 	return c.Guard.SetModTime(ctx, at, change, c.setModTime)
 }
 
-// setModTime is SetModTime without the guard. It sends MFMT.
+// setModTime implements SetModTime using MFMT, without the access check.
 func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	u, err := c.parse(at.URL())
 	if err != nil {

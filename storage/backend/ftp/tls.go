@@ -34,8 +34,8 @@ func (c *conn) startTLS() error {
 	return nil
 }
 
-// lastSession is a [tls.ClientSessionCache] for a single server. It keeps its session after a failed handshake, which
-// is expected on the data connection when a command is rejected.
+// lastSession is a [tls.ClientSessionCache] for a single server. It keeps the cached session even after a failed
+// handshake, because the handshake on a data connection normally fails when the server rejects the transfer command.
 type lastSession struct {
 	atomic.Pointer[tls.ClientSessionState]
 }

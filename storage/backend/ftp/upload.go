@@ -29,7 +29,7 @@ type uploadConn struct {
 	// destination and partial are paths on the server.
 	destination, partial string
 
-	// conn is nil until an operation needs it. The watchdog dog applies to it until unwatch is called.
+	// conn is nil until an operation needs it. dog monitors it for stalls until unwatch is called.
 	conn    *conn
 	dog     *fileserver.Watchdog
 	unwatch func()
@@ -59,7 +59,8 @@ func (c *uploadConn) Traits() fileserver.Traits {
 	return fileserver.Traits{Resume: fileserver.ResumeAtSize, VagueRefusals: true}
 }
 
-// call runs commands on a live connection. They time out after openTimeout unless they reset the watchdog.
+// call runs the commands function after making sure that c has a working connection, reconnecting if necessary. The
+// function times out after openTimeout unless it resets the watchdog.
 func (c *uploadConn) call(commands func() error) error {
 	if c.conn != nil && c.conn.lost {
 		c.release()
@@ -116,7 +117,8 @@ func (c *uploadConn) storeTimeout() time.Duration {
 	return cmp.Or(c.upload.Network.FirstByteTimeout, c.conn.transport.Config().HeaderTimeout)
 }
 
-// Lookup reports no modification time, because many servers cannot set it.
+// Lookup stats a file. It omits the modification time, which cannot identify an upload because many FTP servers do not
+// let clients set it.
 func (c *uploadConn) Lookup(name string) (there fileserver.Entry, err error) {
 	err = c.call(func() (err error) {
 		there, err = c.find(name)
@@ -139,7 +141,7 @@ func (c *uploadConn) find(name string) (fileserver.Entry, error) {
 		return fileserver.Entry{}, err
 	}
 	there, err := c.findUnsized(name, refusal)
-	// Check for a folder only at the destination: other names can't be folders, and the check costs a round trip.
+	// Only the destination can turn out to be a folder, so skip the extra round trip for other names.
 	if err != nil || name != c.destination {
 		return there, err
 	}

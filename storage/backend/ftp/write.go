@@ -33,7 +33,7 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 		err = w.afterLateRefusal(err)
 	}
 	// The control connection was idle during the transfer, so the server may be about to close it. Return it to the
-	// pool, where the next operation checks it.
+	// pool, where it is checked before its next use.
 	c.release()
 	return fileserver.Written{Begun: w.begun, Appended: w.appends}, err
 }
@@ -155,8 +155,8 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 	return refused, err
 }
 
-// feed writes the content to a data connection. It returns a failure of that connection in broken,
-// and a failure to read the content in err.
+// feed copies content to a data connection. Errors from the connection are returned in broken, and errors from reading
+// content in err.
 func (w *writer) feed(data *dataConn, content io.Reader) (broken, err error) {
 	size := w.upload.Size
 	w.sent.Store(w.from)
@@ -246,8 +246,8 @@ func (w *writer) reportSize(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Report only whole blocks, because their checksums are already known. The last block is
-	// confirmed when the transfer ends.
+	// Report progress in whole blocks, whose checksums have already been computed. The last block is reported when the
+	// transfer ends.
 	if stored := min(r.size(), w.sent.Load(), w.upload.Size-1) - w.from; stored >= blockSize {
 		w.progress.Confirmed(w.from+stored/blockSize*blockSize, time.Time{})
 	}

@@ -60,7 +60,8 @@ func (b *Backend) Permits(ctx context.Context, use backend.Access, at backend.Lo
 
 // Limits implements [backend.PartWriter].
 func (b *Backend) Limits() backend.Limits {
-	// The connection is idle while the server stores a part, so large parts are faster. Each upload buffers two parts.
+	// Prefer large parts, because the connection sits idle while the server stores each one. The size is limited by the
+	// memory budget, since each upload buffers two parts.
 	preferred := min(32<<20, b.pool.Budget()/8)
 	return backend.Limits{
 		MinPart:    chunkUnit,

@@ -47,14 +47,14 @@ func newClient(login account.Login) (c *client, err error) {
 	return &client{Login: login}, err
 }
 
-// request is one HTTP request. Its op and name appear in errors.
+// request describes an HTTP request. The op and name fields are used in error messages.
 type request struct {
 	op, name string
 	// path is already URL-escaped.
 	method, path string
 	query        url.Values
 	header       http.Header
-	// body, if not nil, opens a body of size bytes.
+	// body, if not nil, returns a reader for the request body, which is size bytes long.
 	body func() io.ReadCloser
 	size int
 	// transport, if not nil, overrides the client's transport.

@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// write describes an object to be written.
+// write describes an object that is about to be written.
 type write struct {
 	name string
 	opts backend.CompleteOptions
@@ -16,12 +16,12 @@ type write struct {
 	crc string
 }
 
-// hasContent reports whether o matches the write's size and, if known, its checksum.
+// hasContent reports whether o has the expected size and, if one is known, the expected checksum.
 func (w *write) hasContent(o *object) bool {
 	return o.Size == w.opts.Size && (w.crc == "" || o.CRC32C == "" || o.CRC32C == w.crc)
 }
 
-// result returns the Info for o, which must match the write.
+// result returns the Info for o, which must be the object that w created.
 func (w *write) result(o *object) backend.Info {
 	info := o.info()
 	if w.crc != "" && o.CRC32C == w.crc {
@@ -43,8 +43,8 @@ func (c *client) verify(ctx context.Context, w write, o *object) (backend.Info, 
 	return backend.Info{}, &storage.Error{Op: "verify", Name: w.name, Kind: storage.ErrCorrupt, Err: cause}
 }
 
-// confirm checks whether a failed write, or an earlier attempt, created the object after all. If not, it returns
-// failure.
+// confirm checks whether the object was created despite a write error, possibly by an earlier attempt. If not, it
+// returns the original error.
 func (c *client) confirm(ctx context.Context, w write, failure error) (backend.Info, error) {
 	switch storage.KindOf(failure) {
 	case storage.ErrExists, storage.ErrUnknown, backend.ErrNoUpload, backend.ErrPartLost:

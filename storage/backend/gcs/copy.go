@@ -11,7 +11,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// rewriteTimeout is the timeout for one step of a copy. The server ends a step after about 30 seconds.
+// rewriteTimeout is the timeout for a single rewrite request in a server-side copy. The server normally responds after
+// at most about 30 seconds.
 const rewriteTimeout = 5 * time.Minute
 
 // rewriteStep is the response to one rewrite request. Copying to another location or storage class takes multiple

@@ -30,7 +30,7 @@ const (
 // responseError is a response with an error status.
 type responseError struct {
 	status int
-	// Unlike reason, message names the account and the missing permission.
+	// reason and message come from the error response. Only message names the account and the missing permission.
 	reason, message string
 }
 

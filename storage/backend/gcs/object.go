@@ -88,7 +88,7 @@ func timeMetadata(t time.Time) map[string]string {
 	}
 }
 
-// privateCaching is the Cache-Control that the XML API reports for a private object that has none.
+// privateCaching is the default Cache-Control value that the XML API reports for private objects.
 const privateCaching = "private, max-age=0"
 
 // objectOf builds an object from XML API response headers. The result is not valid if required headers are missing.
@@ -121,7 +121,7 @@ func objectOf(h http.Header) *object {
 	return o
 }
 
-// without returns value, or "" if it equals byDefault.
+// without returns value unless it is just the default, byDefault, in which case it returns "".
 func without(value, byDefault string) string {
 	if value == byDefault {
 		return ""

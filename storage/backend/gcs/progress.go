@@ -2,11 +2,11 @@ package gcs
 
 import "sync"
 
-// maxUploads limits the number of uploads a driver tracks. Entries for uploads that move to another node are never
-// removed individually.
+// maxUploads limits the number of uploads that a driver tracks. A limit is needed because the entry for an upload is
+// not removed when the upload moves to another node.
 const maxUploads = 1024
 
-// progress is the in-memory state of an upload. If it is lost, one part is resent.
+// progress is the in-memory state of an upload. Losing it only causes one part to be sent again.
 type progress struct {
 	// stored is the number of bytes the server has acknowledged.
 	stored int64

@@ -19,11 +19,11 @@ import (
 	"godwit/storage/backend/objstore"
 )
 
-// maxJoined is the largest content size, in bytes, that is copied into one buffer with its multipart envelope. Up to
-// this size, the copy is cheaper than separate writes.
+// maxJoined is the maximum content size in bytes for which the content and its multipart framing are copied into a
+// single buffer. Up to this size, copying is cheaper than separate writes.
 const maxJoined = 64 << 10
 
-// Put implements [backend.PartWriter] with one request.
+// Put implements [backend.PartWriter] using a single request.
 func (b *Backend) Put(ctx context.Context, at backend.Location, data []byte, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	defer backend.Convert(&err)
 	ctx, c, err := b.permit(ctx, backend.Change, at.URL())

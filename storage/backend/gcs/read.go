@@ -102,8 +102,8 @@ func (c *client) open(ctx context.Context, name string, offset, length int64) (i
 // custom metadata as headers even if the name or value is not valid in a header.
 func hasMalformedHeader(err error) bool { return errors.As(err, new(textproto.ProtocolError)) }
 
-// mayBeMisread reports whether a metadata key may have contained a colon, in which case its header was split in the
-// wrong place.
+// mayBeMisread reports whether metadata that was read from response headers may have been parsed incorrectly. If a key
+// contains a colon, its header is split at that colon, and the rest of the key ends up in the value.
 func mayBeMisread(metadata map[string]string) bool {
 	for _, value := range metadata {
 		if strings.Contains(value+" ", ": ") {
@@ -149,8 +149,8 @@ func (c *client) openJSON(ctx context.Context, name string, offset, length int64
 	return body, o, err
 }
 
-// get requests a byte range. It returns the body along with known or, if known is nil, the object described by the
-// response headers.
+// get requests a byte range and returns the body and the object's metadata. If the known argument is nil, the metadata
+// is taken from the response headers.
 func (c *client) get(ctx context.Context, r *request, known *object, offset, length int64) (_ io.ReadCloser, o *object, err error) {
 	// Without this header the server decompresses the object, which invalidates sizes, ranges and checksums.
 	r.header = http.Header{"Accept-Encoding": {"gzip"}}

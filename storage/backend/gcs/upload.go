@@ -24,8 +24,8 @@ import (
 // chunkUnit is the upload alignment: every chunk except the last must be a multiple of this size.
 const chunkUnit = 256 << 10
 
-// modeOf returns the prefix of an upload ID; the rest of the ID is the session's query string. The prefix encodes the
-// write precondition, which cannot be changed once the session starts.
+// modeOf returns the prefix for an upload ID, which records whether the upload creates or replaces an object. That
+// precondition cannot be changed once the session has started. The rest of the ID is the session's query string.
 func modeOf(opts backend.CompleteOptions) string {
 	if opts.Replace {
 		return "replace" + opts.ReplaceETag + "?"
@@ -109,7 +109,8 @@ func (c *client) appendAt(ctx context.Context, up backend.Upload, stored, offset
 		resp, err := c.sendChunk(ctx, r, data[from-offset:], nil)
 		switch statusOf(err) {
 		case http.StatusBadRequest, http.StatusForbidden, http.StatusPreconditionFailed:
-			// A failed session keeps returning the same error. Start a new one to find out whether the cause persists.
+			// A failed upload session keeps returning the same error, so make the caller start a new one to find out
+			// whether the problem persists.
 			return 0, withKind(err, backend.ErrNoUpload)
 		}
 		if err != nil {

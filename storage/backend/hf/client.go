@@ -37,7 +37,7 @@ var (
 	_ backend.Pinner = (*Client)(nil)
 )
 
-// New returns a Client that connects to the hub using the given routes.
+// New returns a Client for the hub specified by config. Network connections are made through routes.
 func New(routes *network.Routes, config Config) *Client {
 	return &Client{web: web.New(routes), config: config}
 }
@@ -45,12 +45,12 @@ func New(routes *network.Routes, config Config) *Client {
 // Close closes the idle connections.
 func (c *Client) Close() { c.web.Close() }
 
-// statFile is [Client.Stat] without the guard.
+// statFile implements [Client.Stat] without the access check.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	return backend.StatByHead(ctx, c.openFile, at)
 }
 
-// openFile is [Client.Open] without the guard. Every response includes the whole file's checksum.
+// openFile implements [Client.Open] without the access check. Every response includes the whole file's checksum.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	file, e := place.ParseRepoPath(req.URL, "url")
 	if e != nil {
@@ -126,7 +126,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 	return r, nil
 }
 
-// identify replaces the CDN's file metadata in r with the hub's.
+// identify replaces the file metadata in r, which may come from a CDN, with the values reported by the hub.
 func (c *Client) identify(ctx context.Context, at backend.Location, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
 	commit := header.Get(place.CommitHeader)
 	if !place.IsCommit(commit) {

@@ -17,7 +17,7 @@ const defaultEndpoint = "https://huggingface.co"
 const maxTokenFile = 64 << 10
 
 // Config specifies a Client's hub and credentials. With the zero value, all requests fail with a temporary error, so
-// that a transfer waits until the command that holds its settings runs again.
+// that a transfer waits until the user reruns the command that supplies the settings.
 type Config struct {
 	// Endpoint is the URL of the hub. Token is secret, and may be empty.
 	Endpoint, Token string

@@ -56,8 +56,8 @@ func (c *Client) notHub(what string) *errcode.Error {
 	return c.suspectPortal(e)
 }
 
-// suspectPortal marks e if a captive portal may have caused it. This is done here because an hf:// URL does not show
-// whether the hub uses TLS.
+// suspectPortal marks e as possibly caused by a captive portal, which can happen only if the hub is reached without
+// TLS. Callers cannot make this check themselves, because an hf:// URL does not show whether the hub uses TLS.
 func (c *Client) suspectPortal(e *errcode.Error) *errcode.Error {
 	if e.MayBePortal() && !place.SchemeOf(c.config.Endpoint).TLS {
 		e.Reason = errcode.Unproved

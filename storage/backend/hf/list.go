@@ -23,7 +23,7 @@ import (
 const (
 	// maxPage is the maximum size of an API response in bytes. A page of 1,000 entries is about 300 KB.
 	maxPage = 32 << 20
-	// attempts is how many times a page is requested if the errors are transient.
+	// attempts is the maximum number of times to request a page of results when errors are transient.
 	attempts   = 3
 	retryDelay = 200 * time.Millisecond
 	// maxWait is the maximum time a listing waits before a retry. It equals the hub's rate limit window, because a
@@ -31,7 +31,7 @@ const (
 	maxWait = 5 * time.Minute
 )
 
-// pinRevision is [Client.Pin] without the guard.
+// pinRevision implements [Client.Pin] without the access check.
 func (c *Client) pinRevision(ctx context.Context, at backend.Location) (string, error) {
 	p, e := c.pin(ctx, at)
 	if e != nil {
@@ -59,8 +59,8 @@ func (c *Client) pin(ctx context.Context, at backend.Location) (place.RepoPath, 
 	return p, nil
 }
 
-// listFolder is [Client.List] without the guard. All pages come from the same commit. The hub lists folders before
-// files, so the whole listing is sorted before the first entry is yielded.
+// listFolder implements [Client.List] without the access check. All pages come from the same commit. The hub lists
+// folders before files, so the whole listing is sorted before the first entry is yielded.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	opts.SortFirst = true
 	return walk.Keys(func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
@@ -119,7 +119,8 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	return info, nil
 }
 
-// readTree calls each for every entry in a folder, in the hub's order, until each returns false.
+// readTree calls the given function for every entry in a folder, in the order returned by the hub. It stops if the
+// function returns false.
 func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.RepoPath, recursive bool, each func(backend.Info) bool) *errcode.Error {
 	route := "/tree/" + revisionOf(dir)
 	prefix := ""

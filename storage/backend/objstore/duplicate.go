@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// copiedPart is the preferred size in bytes of the parts that the server copies for Duplicate.
+	// copiedPart is the preferred part size in bytes when Duplicate performs a multipart server-side copy.
 	copiedPart = 256 << 20
 	// MaxRelays limits how many Duplicate calls may hold a part in memory at once.
 	MaxRelays = 4
@@ -29,7 +29,7 @@ type Duplicator struct {
 	MaxCopy int64
 	// Relays is a semaphore for the calls that download and re-upload content. Its capacity is MaxRelays.
 	Relays chan struct{}
-	// StorePart checks the guard, uploads a part from a buffer that does not belong to the pool, and returns its ETag.
+	// StorePart checks access, uploads a part and returns its ETag. The data does not come from the buffer pool.
 	StorePart func(ctx context.Context, up backend.Upload, part backend.Part, data []byte) (string, error)
 }
 
@@ -95,7 +95,7 @@ func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to b
 	return err
 }
 
-// openVersion opens a range of the copy's source, at the version given by its ETag.
+// openVersion opens a byte range of the copy source, at the version identified by from.ETag.
 func (d Duplicator) openVersion(ctx context.Context, from backend.CopySource, offset, length int64) (*backend.Response, error) {
 	at := backend.At(from.URL)
 	req := at.Request()

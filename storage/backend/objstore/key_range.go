@@ -8,26 +8,30 @@ import (
 )
 
 const (
-	// rangeMemory limits how many bytes of keys a range prefetches. keyOverhead is a key's size in memory, excluding
-	// its strings.
+	// rangeMemory is the maximum memory in bytes used for the prefetched keys of a single key range. keyOverhead is the
+	// size of a Key in memory, excluding its strings.
 	rangeMemory = 3 << 20
 	keyOverhead = 100
-	// overlapKeys is how many keys a range reads past its end. The next range may omit the first one.
+	// overlapKeys is how many keys are prefetched past the end of a key range. The overlap ensures that consecutive
+	// ranges have a key in common, even if the server omits the first key of the next range.
 	overlapKeys = 2
 )
 
 var errOutOfOrder = errcode.Errorf(errcode.ListUnsorted, "server ignored the range start or returned unsorted keys")
 
-// keyRange is a paginated listing that starts after a given key and can continue to the end of the whole listing.
+// keyRange is a paginated listing that starts after a given key. If necessary, it can be read all the way to the end of
+// the full listing.
 type keyRange struct {
 	after string
 	pull  func() (Key, error, bool)
 	stop  func()
-	// early is set until the listing switches to this range. While it is set, failed pages are not retried.
+	// early is true while the range is only being prefetched and is not yet the current range. Failed requests are not
+	// retried during that time.
 	early bool
 	// buffer holds the prefetched keys.
 	buffer []Key
-	// filled, if not nil, receives the result of fill. Until then, the fill call owns the range.
+	// filled, if not nil, receives the result of a background call to fill. No other goroutine may access the range
+	// until then.
 	filled <-chan error
 	// failure is the error returned by fill.
 	failure error
@@ -42,8 +46,8 @@ func (keys Keys) openRange(ctx context.Context, q KeyQuery) *keyRange {
 	return r
 }
 
-// fill prefetches keys until it has passed until or reached the memory limit. If until is "", the range has no upper
-// bound.
+// fill prefetches keys until it passes the given upper bound or reaches the memory limit. An empty bound means that
+// there is none.
 func (r *keyRange) fill(until string) error {
 	last := r.after
 	var memory, beyond int
@@ -65,8 +69,8 @@ func (r *keyRange) fill(until string) error {
 	return nil
 }
 
-// await waits for fill to finish. If it failed, the buffered keys are dropped so that the listing never switches to
-// this range.
+// await waits for the background call to fill to finish. If that call failed, await drops the buffered keys so that the
+// range is never used.
 func (r *keyRange) await() {
 	if r.filled == nil {
 		return

@@ -15,30 +15,32 @@ import (
 
 // Key is an object or a common prefix in a listing.
 type Key struct {
-	// Name is the whole key.
+	// Name is the full object key.
 	Name string
-	// Prefix marks a common prefix, which has only a name.
+	// Prefix is true for a common prefix, in which case no other field but Name is set.
 	Prefix bool
-	// Size is in bytes, -1 if the server reports none.
+	// Size is the object's size in bytes, or -1 if the server does not report it.
 	Size    int64
 	ModTime time.Time
 	ETag    string
 }
 
-// KeyQuery selects the keys of a listing, as the parameters of ListObjectsV2 do.
+// KeyQuery selects the keys to list. Its fields mirror the parameters of ListObjectsV2.
 type KeyQuery struct {
 	Bucket, Prefix, Delimiter, After string
 	// Timeout is the timeout for each page. Zero means the store's default.
 	Timeout time.Duration
-	// Ahead marks a prefetched range. Such a range may omit its first keys, but must then contain every key that a
-	// listing without After would, even keys that are out of order.
+	// Ahead is set if the query prefetches a later part of the listing, starting at After. The result may omit the
+	// first few keys. From then on it must be identical to a listing from the beginning, including any keys that are
+	// out of order.
 	Ahead bool
 	// Retry is the retry policy for [KeyQuery.RequestPage].
 	Retry retry.Policy
 }
 
-// RequestPage requests a page and returns the last error. It retries only if the listing has begun, because before that
-// the caller can start over at no cost.
+// RequestPage calls request to fetch one page of a listing, and returns the error from the last attempt. begun
+// indicates that the listing has already produced results. Only then are failures retried, because until then the
+// caller can restart the listing at no cost.
 func (q KeyQuery) RequestPage(ctx context.Context, begun bool, request func() error) (err error) {
 	if !begun {
 		return request()
@@ -52,7 +54,8 @@ func (q KeyQuery) RequestPage(ctx context.Context, begun bool, request func() er
 	return err
 }
 
-// keyAt returns a value for After that sorts no later than the key for path.
+// keyAt converts a path relative to q.Prefix to a value for After. Invalid UTF-8 is replaced in such a way that the
+// result never sorts after the path's key.
 func (q KeyQuery) keyAt(path string) string {
 	return strings.ToValidUTF8(q.Prefix+path, "\x01") // "\x01" sorts before the bytes it replaces
 }
@@ -61,13 +64,13 @@ func (q KeyQuery) keyAt(path string) string {
 // first error, which is an *errcode.Error.
 type Keys func(ctx context.Context, q KeyQuery) iter.Seq2[Key, error]
 
-// List implements [backend.Lister]. A folder is a prefix that ends in a slash. It exists if it is a
-// whole bucket or if a key begins with it; an empty object whose key ends in a slash marks a folder.
+// List implements [backend.Lister]. A folder is a key prefix that ends in a slash. A folder exists if it is the root of
+// a bucket or if any key has its prefix. An empty object whose key ends in a slash is a folder marker.
 func (keys Keys) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return keys.Below(at, opts).List(ctx, opts)
 }
 
-// Below returns a folder's entries in the server's order.
+// Below returns the entries under a folder, in the order that the server lists them.
 func (keys Keys) Below(at backend.Location, opts backend.ListOptions) walk.Keys {
 	q := KeyQuery{Timeout: at.Network.FirstByteTimeout, Retry: opts.Retry}
 	if q.Bucket, q.Prefix, _ = strings.Cut(at.Name(), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {
@@ -117,9 +120,9 @@ func entry(key Key, q KeyQuery) backend.Info {
 	if folder, _, nested := strings.Cut(path, "/"); nested && q.Delimiter != "" {
 		return backend.Info{Path: folder + "/", Dir: true, Size: content.UnknownSize}
 	}
-	// Two kinds of entries keep their final slash but are not marked as folders, so that they are
-	// reported as unsafe names: a prefix in a listing without a delimiter, and a non-empty object
-	// whose key ends in a slash.
+	// A trailing slash does not always mean a folder: it also occurs on a non-empty object, and on a prefix that the
+	// server returns although no delimiter was requested. Keep the slash but leave Dir unset for these, so that they
+	// are reported as unsafe names.
 	return backend.Info{
 		Path:      path,
 		Dir:       strings.HasSuffix(path, "/") && key.Size <= 0 && !key.Prefix,

@@ -23,8 +23,9 @@ func StandardHeaders(m *content.Metadata) map[string]*string {
 	}
 }
 
-// WithStoredNames returns m with its user metadata replaced by stored, except for the token. A modification time in
-// stored is written back verbatim.
+// WithStoredNames returns a copy of m with the user metadata exactly as the server stores it, given in stored, except
+// for godwit's upload token under tokenKey. If stored includes a modification time, m.ModTime is cleared so that the
+// stored value is written back verbatim.
 func WithStoredNames(m content.Metadata, stored map[string]string, tokenKey string) content.Metadata {
 	m.User = map[string]string{}
 	for name, value := range stored {

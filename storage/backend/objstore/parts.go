@@ -33,7 +33,7 @@ func NewSink(ctx context.Context, pool *backend.BufferPool, name string, part ba
 	return &partWriter{pool: pool, store: gated, name: name, number: part.Number, offset: part.Offset, buf: buf, crc: crc64nvme.New()}, nil
 }
 
-// partWriter holds one part in a buffer from the pool.
+// partWriter buffers a single part in memory taken from the buffer pool.
 type partWriter struct {
 	pool   *backend.BufferPool
 	store  StorePart

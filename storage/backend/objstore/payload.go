@@ -20,16 +20,17 @@ const (
 // Payload is a request body backed by a buffer that is reused afterwards.
 type Payload struct {
 	Data []byte
-	// progressed is called for each chunk of Data, and beforeEnd before the last one. Both may be nil.
+	// progressed is called as each chunk of Data is sent, and beforeEnd is called before the last chunk. Either may be
+	// nil.
 	progressed func()
 	beforeEnd  func() error
 	// readers counts the readers that the transport has not closed yet.
 	readers sync.WaitGroup
 }
 
-// NewUpload returns a payload and the context for its request. The timeout restarts with each chunk, because many
-// requests may share a slow network link. beforeEnd is CompleteOptions.BeforeEnd, and may be nil. Once end returns, the
-// transport is done reading data.
+// NewUpload returns a payload for data and a context for the request that sends it. The context's timeout is reset
+// after each chunk, because many requests may share a slow network link. beforeEnd is CompleteOptions.BeforeEnd, and
+// may be nil. The returned end function blocks until the transport has finished reading data.
 func NewUpload(ctx context.Context, data []byte, beforeEnd func() error) (_ context.Context, p *Payload, end func()) {
 	timeout := partTimeout + time.Duration(len(data)/slowestRate)*time.Second
 	ctx, cancel := context.WithCancelCause(ctx)

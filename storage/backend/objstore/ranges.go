@@ -12,12 +12,14 @@ import (
 const (
 	// serialKeys is how many keys must arrive in sorted order before prefetching starts.
 	serialKeys = 10_000
-	// rangeKeys is the target number of keys per range. Each range costs about two extra requests.
+	// rangeKeys is the target number of keys in each prefetched range. Each range adds about two requests to the
+	// listing.
 	rangeKeys = 8000
-	// maxSpan caps span, so that adjusting for inaccurate split points cannot overflow.
+	// maxSpan is the upper limit for rangedListing.span. It prevents overflow when span is scaled to correct for
+	// inaccurate key count estimates.
 	maxSpan = 1 << 40
-	// firstRanges is the initial number of ranges to prefetch. The window grows by one for each range that is used, up
-	// to maxRanges, and shrinks by one for each range that is discarded.
+	// firstRanges is the initial number of key ranges to prefetch. That number grows by one, up to maxRanges, each time
+	// a prefetched range is used, and shrinks by one each time a range is discarded.
 	firstRanges = 4
 	maxRanges   = 16
 )
@@ -47,22 +49,23 @@ func (keys Keys) inRanges(opts backend.ListOptions) Keys {
 type rangedListing struct {
 	keys  Keys
 	query KeyQuery
-	// ahead queues the ranges that come after following, in order. permits is a semaphore that limits how many ranges
-	// may be added.
+	// ahead queues the prefetched ranges, in order. The first of them is moved to l.following when it is needed.
+	// permits is a semaphore that limits how many ranges are prefetched.
 	ahead   chan *keyRange
 	permits chan struct{}
-	// span is the estimated key count, according to the split points, that corresponds to rangeKeys actual keys.
+	// span is the estimated number of keys to put in each range. The estimates come from the split points and may be
+	// inaccurate, so span is adjusted until ranges actually hold about rangeKeys keys.
 	span atomic.Int64
 
 	// The remaining fields are owned by the goroutine that yields the keys.
 
 	// current is the range whose keys are being yielded. following is the next range, or nil.
 	current, following *keyRange
-	// window is the number of permits, including those in use. limit is its maximum.
+	// window is the current number of prefetch permits, including those in use. It never exceeds limit.
 	window, limit int
 }
 
-// run yields all keys. given holds the caller's split points, and may be nil.
+// run yields all keys in the listing. The given argument holds the caller's split points, and may be nil.
 func (l *rangedListing) run(ctx context.Context, given backend.SplitPoints, yield func(Key, error) bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	l.current = l.keys.openRange(ctx, l.query)
@@ -85,7 +88,8 @@ func (l *rangedListing) run(ctx context.Context, given backend.SplitPoints, yiel
 	}
 }
 
-// start starts prefetching the ranges after the given path, using the first source that provides enough split points.
+// start begins prefetching key ranges after the given path. It uses the first of sources that yields enough split
+// points.
 func (l *rangedListing) start(ctx context.Context, after string, sources ...backend.SplitPoints) {
 	l.ahead = make(chan *keyRange, l.limit)
 	l.permits = make(chan struct{}, l.limit)
@@ -101,7 +105,7 @@ func (l *rangedListing) start(ctx context.Context, after string, sources ...back
 	})
 }
 
-// grant adds up to n permits.
+// grant allows up to n more ranges to be prefetched.
 func (l *rangedListing) grant(n int) {
 	for range min(n, l.limit-l.window) {
 		l.window++
@@ -109,8 +113,8 @@ func (l *rangedListing) grant(n int) {
 	}
 }
 
-// split adds a range for each interval between split points, and reports whether it added any. The current range covers
-// the keys before the first one.
+// split starts prefetching a range for each interval between split points, and reports whether it started any. Keys
+// before the first interval are left to the current range.
 func (l *rangedListing) split(ctx context.Context, points iter.Seq2[string, int64]) bool {
 	var after string
 	var promised int64
@@ -156,7 +160,8 @@ func (l *rangedListing) addRange(ctx context.Context, after, until string, promi
 	return true
 }
 
-// switchAt switches to a later range if that range contains name, the key that was just yielded.
+// switchAt is called with name, the key that was just yielded. If a prefetched range also contains that key, the
+// listing continues from that range, whose keys are already buffered.
 func (l *rangedListing) switchAt(name string) {
 	for {
 		r := l.peek()

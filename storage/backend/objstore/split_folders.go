@@ -9,12 +9,13 @@ import (
 )
 
 const (
-	// sampleStep is the interval between the sampled keys that determine the folder depth at which a listing is split.
+	// sampleStep is the number of keys between samples. The samples are used to choose the folder depth at which to
+	// split a listing.
 	sampleStep = serialKeys / 5
 	// maxSplitDepth is the maximum folder depth at which a listing is split.
 	maxSplitDepth = 8
-	// The folder search has a budget of freeRequests requests, plus one for every keysPerRequest keys covered by the
-	// folders it finds.
+	// These constants limit the cost of searching for folders at which to split a listing. The search may make
+	// freeRequests requests, plus one more for every keysPerRequest keys in the folders that it finds.
 	freeRequests   = 2 * maxSplitDepth
 	keysPerRequest = 4000
 	// pageKeys is the usual number of keys in a response.
@@ -25,12 +26,13 @@ const (
 type keySample struct {
 	prefix string
 	count  int
-	// last is the path of the most recent key. marked is the path of the first key in the current sampleStep interval.
+	// last is the path of the most recent key. marked is the path of the most recently sampled key; one key in every
+	// sampleStep is sampled.
 	last, marked string
 	unsorted     bool
-	// entered is a histogram of the newFolderDepth results for consecutive keys.
+	// entered[d] is the number of different folders at depth d that the listing has entered so far; see newFolderDepth.
 	entered [maxSplitDepth + 1]int64
-	// depth is the depth at which folders are small enough to use as split points, or 0.
+	// depth is the nesting level at which folders are small enough to use as split points, or 0 if none was found.
 	depth int
 }
 
@@ -105,8 +107,8 @@ type folderSearch struct {
 	after         string
 	keysPerFolder int64
 	yield         func(path string, keys int64) bool
-	// listings and entries count the listings and entries read so far. divided is the estimated number of keys in the
-	// folders yielded so far.
+	// listings and entries count the folder listings and entries read so far. divided is the estimated total number of
+	// keys in the folders yielded so far.
 	listings, entries, divided int64
 }
 
@@ -134,7 +136,7 @@ func (s *folderSearch) visit(ctx context.Context, prefix string, levels int) boo
 	return true
 }
 
-// found yields folder if levels is 0, and otherwise its subfolders that many levels down.
+// found yields the subfolders that are the given number of levels below folder, or folder itself if levels is 0.
 func (s *folderSearch) found(ctx context.Context, folder string, levels int) bool {
 	if levels > 0 {
 		return s.visit(ctx, folder, levels)

@@ -38,8 +38,8 @@ func Get(ctx context.Context, name string, send func(context.Context) (io.ReadCl
 // StatFunc returns information about the named object.
 type StatFunc func(ctx context.Context, name string) (backend.Info, error)
 
-// OpenEnd handles an offset that the server reports as out of range. Servers reject an offset equal to the object's
-// size, but Open accepts it and returns an empty body.
+// OpenEnd handles a read that the server rejected as out of range. Servers reject an offset equal to the object's size,
+// but Open must accept it, so in that case OpenEnd returns an empty body.
 func OpenEnd(ctx context.Context, name string, offset int64, stat StatFunc) (io.ReadCloser, backend.Info, error) {
 	info, err := stat(ctx, name)
 	switch {
@@ -111,8 +111,8 @@ type Stream struct {
 	left int64
 }
 
-// Read returns all errors but io.EOF as *storage.Error. It withholds the last bytes unless the body
-// ends where the object does.
+// Read implements io.Reader. Errors other than io.EOF are of type *storage.Error. The final bytes are returned only
+// after checking that the body ends at the expected length.
 func (s *Stream) Read(p []byte) (int, error) {
 	if s.left == 0 {
 		return 0, io.EOF

@@ -23,7 +23,7 @@ const (
 	// idlePerHost is the number of idle connections kept per host. The host limiter already caps how many are opened; a
 	// lower value here would force requests to open new connections.
 	idlePerHost = hostlimit.MaxConnections
-	// writePiece is the size in bytes of one write to the socket.
+	// writePiece is the size in bytes of a single write to the socket.
 	writePiece = 256 << 10
 	// maxResponseHeader is the maximum size of the response headers in bytes.
 	maxResponseHeader = 256 << 10
@@ -32,8 +32,8 @@ const (
 // Dialer opens a connection to host:port.
 type Dialer = func(ctx context.Context, address string) (net.Conn, error)
 
-// NewTransport returns a transport for one store. It has no response timeout; contexts set one, because it
-// depends on the operation. The arguments proxy and roots may be nil.
+// NewTransport returns an HTTP transport for an object store. It has no response timeout, because the right value
+// depends on the operation; callers set one through the context. The proxy and roots arguments may be nil.
 func NewTransport(dial Dialer, proxy func(*http.Request) (*url.URL, error), roots *x509.CertPool) *http.Transport {
 	return &http.Transport{
 		Proxy: proxy,
@@ -55,8 +55,8 @@ func NewTransport(dial Dialer, proxy func(*http.Request) (*url.URL, error), root
 	}
 }
 
-// Direct returns the Dialer for a server specified by the operator or by the user running a command. It uses dial or,
-// if that is nil, the default store dialer.
+// Direct returns a Dialer for servers specified by the operator or by the user running a command. It adds a timeout to
+// dial, or to the default object store dialer if dial is nil.
 func Direct(dial Dialer) Dialer {
 	if dial == nil {
 		dial = network.StoreDialer()

@@ -1,5 +1,5 @@
-// Package placetest starts every kind of storage location in-process, for tests that copy files
-// between them.
+// Package placetest provides an in-process server for every kind of storage location, for tests that copy files between
+// them.
 package placetest
 
 import (
@@ -24,17 +24,17 @@ import (
 	"godwit/transfer/place"
 )
 
-// Place is a folder that is a source or a destination.
+// Place is a test folder that can be used as the source or destination of a transfer.
 type Place struct {
-	// Kind is the scheme. URL is the folder's URL, with the login and a trailing slash.
+	// Kind is the URL scheme. URL is the folder's URL, including credentials and a trailing slash.
 	Kind, URL string
-	// Flags are the options of godwit cp that the place needs.
+	// Flags are the "godwit cp" flags needed to access the folder.
 	Flags []string
 	// Put stores a file with an old modification time. It is set only for sources.
 	Put func(name string, content []byte)
 	// Get returns a file's content, or nil if there is no such file.
 	Get func(name string) []byte
-	// Folder has the files of a local place or a file server.
+	// Folder is the local directory that holds the files, for local and file server locations.
 	Folder string
 }
 
@@ -51,8 +51,8 @@ func Sources(t *testing.T, folder string) []Place {
 	return append(fileServers(t, folder, "source"), bucket, web)
 }
 
-// Destinations starts one destination of each kind. The local destination is in folder, and the S3
-// destination is on the server fake.
+// Destinations returns one destination of each kind, starting servers as needed. The local destination is in folder,
+// and the S3 destination uses the given fake server.
 func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
 	t.Helper()
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
@@ -69,8 +69,8 @@ func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
 	return append(fileServers(t, folder, "dest"), bucket, web)
 }
 
-// fileServers starts the places that are backed by real folders. The names of their command-line
-// flags begin with the argument end.
+// fileServers returns a local folder and SFTP, FTP and WebDAV servers, each backed by a local directory. end names
+// their role in the copy, and is used as the prefix of their command-line flags.
 func fileServers(t *testing.T, folder, end string) []Place {
 	t.Helper()
 	local := inFolder(t, "file", folder)
@@ -108,7 +108,7 @@ func inFolder(t *testing.T, kind, folder string) Place {
 	}
 }
 
-// serve serves a handler to one user, and returns its URL. Any other login fails the test.
+// serve starts an HTTP server for handler and returns its URL. A request from anyone other than user fails the test.
 func serve(t *testing.T, scheme, user string, handler http.Handler) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -123,7 +123,7 @@ func serve(t *testing.T, scheme, user string, handler http.Handler) string {
 	return scheme + "://" + user + ":secret@" + server.Listener.Addr().String() + "/"
 }
 
-// PutObject stores "bucket/key" on a server.
+// PutObject stores an object named "bucket/key" on the server.
 func PutObject(t *testing.T, fake *s3test.Fake, name string, content []byte) {
 	t.Helper()
 	w := httptest.NewRecorder()
@@ -133,7 +133,7 @@ func PutObject(t *testing.T, fake *s3test.Fake, name string, content []byte) {
 	}
 }
 
-// Leftovers returns the temporary files below a folder, which may be "".
+// Leftovers returns the paths of godwit's temporary files under folder. It returns nil if folder is "".
 func Leftovers(folder string) (paths []string) {
 	_ = filepath.WalkDir(folder, func(path string, _ fs.DirEntry, _ error) error { // a missing folder has none
 		if strings.Contains(filepath.Base(path), ".godwit-") {

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/net/webdav"
 )
 
-// TaggedDir is like [webdav.Dir], but tag computes the ETags.
+// TaggedDir is like [webdav.Dir], but computes ETags with the given function.
 func TaggedDir(folder string, tag func(modified time.Time, size int64) string) webdav.FileSystem {
 	return taggedDir{webdav.Dir(folder), tag}
 }

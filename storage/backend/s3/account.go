@@ -30,9 +30,8 @@ type Account struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// As returns a new store with the settings of an account; unset settings come from s. Even if s is
-// unusable because of its own settings, the result is usable if the account has its own endpoint
-// and credentials.
+// As returns a new Backend that uses the account's settings, falling back to those of s. The result is usable even if s
+// is misconfigured, provided that the account has its own endpoint and credentials.
 func (s *Backend) As(a Account) (*Backend, error) {
 	cfg := s.cfg
 	ownIdentity := a.Find != nil || a.Unsigned
@@ -109,9 +108,9 @@ func (c *Config) useProfile(name string) error {
 	return nil
 }
 
-// useEndpoint replaces the server. The state store's object names stay reserved, because a
-// different address may lead to the same server. Names are also checked with the endpoint's path
-// prepended, because that path may begin with the bucket.
+// useEndpoint switches c to a different endpoint. The state store's objects must stay inaccessible, because the new
+// address may lead to the same server. Since the endpoint's path may already include the bucket name, each object name
+// is checked both with and without that path.
 func (c *Config) useEndpoint(endpoint string) {
 	c.Endpoint = endpoint
 	if u, err := url.Parse(endpoint); err == nil && c.Reserved != nil {

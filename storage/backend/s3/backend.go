@@ -47,7 +47,7 @@ type Backend struct {
 	guard backend.Guard
 	// prefix is prepended to an object name to form the URL that the guard checks.
 	prefix string
-	// ofRemote returns the backend for the current settings of the location's remote.
+	// ofRemote returns a backend configured with the given remote's current settings.
 	ofRemote func(*remote.Remote) *Backend
 }
 
@@ -61,7 +61,7 @@ type server struct {
 	// putEchoesCRC and partEchoesCRC record whether the last PutObject and UploadPart responses included the content's
 	// CRC-64/NVME. A server that omits it may have ignored the request header.
 	putEchoesCRC, partEchoesCRC atomic.Bool
-	// singleChecksum is set when the server accepted CRC-64/NVME only without Content-MD5.
+	// singleChecksum is set if the server accepts a CRC-64/NVME checksum only when Content-MD5 is omitted.
 	singleChecksum atomic.Bool
 	// noChecksumMode is set once the server rejects a request to return checksums.
 	noChecksumMode atomic.Bool
@@ -71,8 +71,8 @@ type server struct {
 	conditional atomic.Bool
 	// noIfMatch and noIfNoneMatch hold the operations for which the server rejected the respective header.
 	noIfMatch, noIfNoneMatch sync.Map
-	// obeysPut is set once the server is known to enforce If-None-Match in PutObject. Until then, listedPuts counts the
-	// writes that could have relied on it.
+	// obeysPut is set once the server is known to enforce If-None-Match in PutObject, which lets writes skip their
+	// existence check. Until then, listedPuts counts the writes that would benefit, to decide when to test the server.
 	obeysPut   atomic.Bool
 	listedPuts atomic.Int64
 	// noTags is set once the server rejects object tags.
@@ -83,7 +83,7 @@ type server struct {
 	relays chan struct{}
 	// layouts records part sizes so that ListParts can compute offsets.
 	layouts layouts
-	// sites holds the stores for other servers, keyed by site name.
+	// sites caches the backends for other endpoints, keyed by the string that Site returns.
 	sites sync.Map
 }
 
@@ -131,9 +131,8 @@ func (s *Backend) Limits() backend.Limits {
 		most = fewParts
 	}
 	return backend.Limits{
-		// The smallest part size is preferred, because an interruption loses the current part of
-		// each connection. Larger parts are not faster, because the total number of bytes in flight
-		// is the same.
+		// Prefer the smallest part size, because an interruption loses the part in flight on each connection. Larger
+		// parts are no faster, since the total number of bytes in flight stays the same.
 		MinPart:    minPart,
 		MaxPart:    maxPart,
 		Preferred:  minPart,

@@ -18,8 +18,8 @@ import (
 	"godwit/storage/backend/objstore"
 )
 
-// noChecksumPrefix is the prefix of the Upload.ID of an upload without a checksum algorithm. The
-// parts of such an upload must have no checksums either.
+// noChecksumPrefix is prepended to the Upload.ID of uploads that were started without a checksum algorithm. Their parts
+// must be sent without checksums too.
 const noChecksumPrefix = "plain:"
 
 // Tolerances for comparing server times with local times. dateSlack allows for the one-second resolution of S3 dates.
@@ -206,9 +206,8 @@ func (s *Backend) abortLeftovers(ctx context.Context, name, bucket, key string, 
 	return nil
 }
 
-// recentUploads lists the uploads of a key that were initiated at or after
-// since, by the server's clock. The whole key is the prefix because minio
-// lists nothing for a shorter one.
+// recentUploads lists a key's multipart uploads that were started no earlier than since, adjusted to the server's
+// clock. It uses the full key as the prefix, because MinIO returns nothing for a shorter one.
 func (s *Backend) recentUploads(ctx context.Context, name, bucket, key string, since time.Time) ([]string, error) {
 	var ids []string
 	keyMarker := ""

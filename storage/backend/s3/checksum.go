@@ -60,7 +60,8 @@ func (s *Backend) sendContent(ctx context.Context, data []byte, hasCRC bool, ech
 	}
 	err := sendWith(encodeMD5(data))
 	if response, ok := errors.AsType[*ResponseError](err); ok && hasCRC && response.tooManyChecksums {
-		// Cloudflare R2 rejects the two checksums together, which shows that it reads both.
+		// Cloudflare R2 rejects requests that have both a CRC and an MD5. That shows it understands the CRC, so retry
+		// without the MD5.
 		if err = sendWith(""); err == nil {
 			s.singleChecksum.Store(true)
 		}
@@ -68,8 +69,8 @@ func (s *Backend) sendContent(ctx context.Context, data []byte, hasCRC bool, ech
 	return err
 }
 
-// checkEcho returns ErrCorrupt if the CRC in a response differs from the CRC of the content. It stores in
-// echoesCRC whether the response has a CRC.
+// checkEcho compares the CRC in the server's response to an upload with the expected one, and returns ErrCorrupt if
+// they differ. It sets echoesCRC to whether the response included a CRC at all.
 func checkEcho(op, name, echoed string, want uint64, echoesCRC *atomic.Bool) error {
 	got, ok := decodeCRC(echoed)
 	echoesCRC.Store(ok)
@@ -102,7 +103,7 @@ func storedChecksums(header http.Header) map[string][]byte {
 		if multipart && algorithm != content.CRC64 && (hasCompositeOnly || !whole) {
 			continue
 		}
-		// The suffix "-3" of a composite checksum is not base64.
+		// Composite checksums are skipped here, because their part count suffix, such as "-3", is not valid base64.
 		if sum, err := base64.StdEncoding.DecodeString(header.Get(checksumPrefix + algorithm)); err == nil {
 			sums[algorithm] = sum
 		}

@@ -14,7 +14,7 @@ import (
 	"godwit/storage/backend/s3/aws"
 )
 
-// requestKind describes what a failed request may have changed.
+// requestKind classifies a request by the effects it may have had if it fails.
 type requestKind int
 
 // Request kinds.
@@ -124,8 +124,9 @@ func reportsDamage(resp minio.ErrorResponse) bool {
 	return strings.HasPrefix(resp.Code, "400")
 }
 
-// isDamagedRequest reports whether the request may have been damaged in transit, so that a retry may succeed. Such an
-// error keeps the kind ErrInvalid, so that a server that always returns it is not mistaken for being unavailable.
+// isDamagedRequest reports whether the request may have been corrupted in transit, in which case a retry may succeed.
+// Such errors are still classified as ErrInvalid, so that a server that always returns one is not treated as
+// temporarily unavailable.
 func isDamagedRequest(err error) bool {
 	response, ok := errors.AsType[*ResponseError](err)
 	return ok && response.damaged
@@ -143,8 +144,8 @@ var pathTakenCodes = map[string]bool{
 var codeKinds = map[string]storage.Kind{
 	minio.NoSuchUpload: backend.ErrNoUpload,
 	"InvalidPart":      backend.ErrPartLost,
-	// Parts are never planned below the minimum size, so this code indicates that a delayed, truncated write overwrote
-	// a complete part.
+	// We never create parts below the minimum size, so this code means that a delayed, truncated write overwrote a
+	// complete part.
 	"EntityTooSmall":                 backend.ErrPartLost,
 	"InvalidPartOrder":               storage.ErrInvalid,
 	"EntityTooLarge":                 storage.ErrInvalid,

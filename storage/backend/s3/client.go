@@ -60,8 +60,8 @@ func newCore(cfg Config) (*minio.Core, error) {
 	return core, nil
 }
 
-// byPriority is a transport that sends lease requests over separate connections, so that those
-// connections are not closed when other requests are canceled or time out.
+// byPriority is a transport that uses dedicated connections for lease requests, so that they are unaffected when other
+// requests are canceled or time out.
 type byPriority struct{ lease, other http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.

@@ -148,7 +148,8 @@ func completedETag(answer []byte) string {
 	return strings.Trim(object.ETag, `"`)
 }
 
-// confirm determines the outcome of a Complete. Unless err is a definite failure, it checks the stored object.
+// confirm determines the outcome of a CompleteMultipartUpload request that returned err. Unless err is a definite
+// failure, it checks the stored object.
 func (s *Backend) confirm(ctx context.Context, name string, opts backend.CompleteOptions, err error) (backend.Info, error) {
 	if err != nil && !isUncertain(err) {
 		return backend.Info{}, err
@@ -184,7 +185,8 @@ func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info,
 	absent := errors.Is(statErr, storage.ErrNotFound)
 	switch {
 	case errors.Is(statErr, backend.ErrNotPermitted):
-		// Without permission to read the object, rely on the response.
+		// We cannot check the object without permission to read it, so report the outcome that the server gave for the
+		// request.
 		return storage.KindOf(err), err
 	case statErr == nil && isOwn(info, opts, err == nil):
 		if info.Size != opts.Size || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64) {
@@ -196,7 +198,8 @@ func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info,
 	case statErr != nil && (err == nil || !absent):
 		return storage.ErrUnknown, statErr
 	case absent && errors.Is(err, storage.ErrExists):
-		// The conflicting object has since been deleted.
+		// The request failed because an object existed, but that object is gone now. Report a conflict, which can be
+		// retried.
 		return storage.ErrConflict, err
 	}
 	return storage.KindOf(err), err

@@ -72,16 +72,16 @@ type Config struct {
 // Addressing specifies where the bucket name appears in a request URL.
 type Addressing string
 
-// The addressing styles: the bucket is in the path, in the host name, or wherever the endpoint is
-// known to expect it.
+// Addressing styles. The bucket name goes in the URL path or in the host name; AddressAuto chooses based on the
+// endpoint.
 const (
 	AddressAuto    Addressing = ""
 	AddressPath    Addressing = "path"
 	AddressVirtual Addressing = "virtual"
 )
 
-// lookups maps addressing styles to the corresponding values of minio-go. It includes "auto", which
-// may appear in the AWS files.
+// lookups maps addressing styles to their minio-go equivalents. It includes "auto", which may appear in AWS config
+// files.
 var lookups = map[Addressing]minio.BucketLookupType{
 	AddressAuto:    minio.BucketLookupAuto,
 	"auto":         minio.BucketLookupAuto,

@@ -128,8 +128,8 @@ func (s *Backend) copyObject(ctx context.Context, from backend.CopySource, name 
 	return etag, nil
 }
 
-// nameArchived rewrites an archived-object error to refer to the copy's source. A copy reads only the source, so that
-// is the object to restore.
+// nameArchived changes an ErrArchived error to name the copy's source. Only the source is read during a copy, so it is
+// the object that needs to be restored.
 func nameArchived(err error, from backend.CopySource) error {
 	if e, ok := errors.AsType[*storage.Error](err); ok && errors.Is(err, backend.ErrArchived) {
 		e.Name = place.NameInStore(from.URL)

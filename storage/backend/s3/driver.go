@@ -20,9 +20,9 @@ type DriverConfig struct {
 	Store *Backend
 	// Remotes provides the access keys of remotes.
 	Remotes backend.Remotes
-	// Personal indicates that Store's credentials and profiles belong to the same user who specifies endpoints. If it
-	// is false, they are never used with a user-specified endpoint, and connections to such an endpoint or through a
-	// user's proxy are opened with Dial.
+	// Personal indicates that Store's credentials and profiles belong to the user who chooses the endpoints. If it is
+	// false, those credentials are never sent to a user-specified endpoint, and Dial is used for connections to such
+	// endpoints or through a user's proxy.
 	Personal bool
 	Dial     func(ctx context.Context, proxy place.Network, address string) (net.Conn, error)
 	// NoIdentity prevents Store's credentials from being used.
@@ -82,7 +82,7 @@ func (d *driver) site(site string) *Backend {
 // account returns the backend for a location's account. r may be nil.
 func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
 	key := accountKey{account: at.Account}
-	// A service connects to a remote using only the remote's own settings.
+	// When running as a shared service, ignore the request's proxy for remotes, which must use only their own settings.
 	if n := at.Network; n.Proxy != "" && (d.cfg.Personal || at.Account.Remote == "") {
 		key.proxy = place.Network{Proxy: n.Proxy, NoProxy: n.NoProxy, ProxyInsecure: n.ProxyInsecure}
 	}
@@ -127,7 +127,8 @@ func (d *driver) open(key accountKey, opened *openAccount) (*Backend, error) {
 			return nil, place.NoProfiles("")
 		}
 		a.Proxy = place.Network{} // Dial applies the proxy and enforces the egress rules
-		// Require TLS, or the client's proxy would see requests carrying the service's credentials.
+		// Use the client's proxy for the service's endpoint only over TLS. Otherwise the proxy could read requests that
+		// carry the service's credentials.
 		own := d.site(key.site).cfg
 		if a.Endpoint != "" || (place.SchemeOf(own.Endpoint).TLS && own.usesProxy(key.proxy)) {
 			a.Dial = func(ctx context.Context, address string) (net.Conn, error) {
@@ -165,7 +166,8 @@ func (a *openAccount) refresh(ctx context.Context, remotes backend.Remotes) erro
 		e := backend.AsError(err)
 		return &aws.CredentialsError{Message: e.Message, Temporary: e.Code.Class() == errcode.Transient}
 	case r.Recipient() != known.Recipient() || r.Secret.AccessKeyID == "":
-		// The next attempt will use the updated remote or report why it cannot.
+		// The remote now refers to another server or has no access key. Fail with a temporary error, so that the next
+		// attempt uses the new settings or reports why it cannot.
 		return &aws.CredentialsError{Message: "remote " + known.Name + " was changed", Temporary: true}
 	}
 	a.remote.Store(r)

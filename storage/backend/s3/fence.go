@@ -57,9 +57,9 @@ func (s *Backend) checkReplaceable(ctx context.Context, op, name string, opts ba
 	return nil
 }
 
-// replaceVersion calls write, which sends one request for the operation op. If the server does not support If-Match
-// with opts.ReplaceETag for that request, write is called again without the precondition, provided that the object is
-// still at that version or cannot be read.
+// replaceVersion calls write, which sends a single request for the operation op. If the server does not support an
+// If-Match precondition on opts.ReplaceETag for that operation, replaceVersion retries without it, provided that the
+// object still has that ETag or cannot be read.
 func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) (string, error)) (etag string, err error) {
 	if !opts.Replace {
 		err = s.create(ctx, op, name, opts, func(opts backend.CompleteOptions) (err error) {
@@ -151,9 +151,9 @@ func (s *Backend) isListed(ctx context.Context, name string) (bool, error) {
 	return false, nil
 }
 
-// createPastMarker calls write, which sends one request to create an object. In a versioned bucket, versitygw mistakes
-// a delete marker for an existing object. So if the create fails twice with ErrExists, but neither a lookup nor a
-// listing finds the object, write is called without the precondition.
+// createPastMarker calls write to create an object, working around a versitygw bug: in a versioned bucket, it mistakes
+// a delete marker for an existing object. If write fails twice with ErrExists although neither a lookup nor a listing
+// finds the object, it is called once more without the precondition.
 func (s *Backend) createPastMarker(
 	ctx context.Context, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) error,
 ) (err error) {

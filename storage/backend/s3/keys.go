@@ -109,9 +109,9 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 func (s *Backend) keyPage(ctx context.Context, q keyQuery, query url.Values) (keyPage, error) {
 	var body, server string
 	send := func(ctx context.Context, t *exchange) (err error) {
-		// Avoid the listing functions of minio-go, which treat any XML or HTML as an empty
-		// bucket, and follow a repeating token forever. GetBucketPolicy is its only GET on a
-		// bucket that returns the raw body, so call that and replace its query.
+		// Avoid minio-go's listing functions, which treat any XML or HTML response as an empty bucket and loop forever
+		// on a repeated continuation token. GetBucketPolicy is its only bucket-level GET that returns the raw body, so
+		// call that and override the query string.
 		t.query = strings.ReplaceAll(query.Encode(), "+", "%20")
 		body, err = s.core.GetBucketPolicy(ctx, q.Bucket)
 		server = t.received.Get("Server")
@@ -153,9 +153,9 @@ func (s *Backend) firstKey(ctx context.Context, q keyQuery) (string, error) {
 
 func (q keyQuery) name() string { return q.Bucket + "/" + q.Prefix }
 
-// startByFolder returns the After value to use with a server that lists folder by folder. Starting after "a" or "a.b",
-// such a server would skip the folder "a/", so the result sorts before every prefix of q.After that could be such a
-// folder.
+// startByFolder returns the After value to use with servers that list one folder at a time instead of in key order.
+// Such a server skips the folder "a/" when asked to start after "a" or "a.b", so the result is moved back to sort
+// before any folder that could be skipped this way.
 func (q keyQuery) startByFolder() string {
 	path := strings.TrimPrefix(q.After, q.Prefix)
 	if i := strings.IndexFunc(path, func(r rune) bool { return r < '/' }); i >= 0 {
@@ -182,8 +182,9 @@ func (q keyQuery) bad(err error) error {
 	}
 }
 
-// values returns the query for the first page. A read-ahead range uses that page only to get a continuation token,
-// because a server may apply start-after as a filter, which would hide keys that it lists out of order.
+// values returns the query parameters for the first page. When prefetching, that page is only used to obtain a
+// continuation token, because some servers apply start-after as a filter, which would hide keys that they list out of
+// order.
 func (q keyQuery) values() url.Values {
 	query := url.Values{"list-type": {"2"}, "encoding-type": {"url"}, "max-keys": {strconv.Itoa(maxPage)}}
 	for name, value := range map[string]string{"prefix": q.Prefix, "delimiter": q.Delimiter, "start-after": q.After} {

@@ -58,7 +58,7 @@ func (d *keyDecoder) decode(text string, declared bool) (string, error) {
 	if len(names) == 1 && err == nil {
 		return likely, nil
 	}
-	// A listing for the prefix "a%" also includes the key "a%25", so try the longer name first.
+	// Try the longer name first, because a listing with the prefix "a%" would also match the key "a%25".
 	if len(names) > 1 && strings.HasPrefix(names[len(names)-1], names[0]) {
 		slices.Reverse(names)
 	}
@@ -111,8 +111,8 @@ func (d *keyDecoder) read(e escaping, text string) (string, error) {
 	return name, nil
 }
 
-// learn rules out every escaping that does not decode text to name, which the server has confirmed. At least the
-// escaping that produced name remains.
+// learn is called once the listed text is known to stand for the key name. It rules out every escaping scheme that
+// decodes text differently, which always leaves at least one.
 func (d *keyDecoder) learn(text, name string) {
 	for e := range d.refuted {
 		if got, _ := d.read(escaping(e), text); got != name {

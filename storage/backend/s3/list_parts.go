@@ -82,9 +82,9 @@ func convertParts(listed []minio.ObjectPart) []backend.Part {
 	return parts
 }
 
-// assignOffsets sorts the parts and sets their offsets. The argument equal is the size shared by
-// all parts except the last. It is the constant unequal if their sizes differ, and 0 if that is
-// unknown.
+// assignOffsets sorts the parts and computes their offsets, which S3 does not report. It drops parts whose offset
+// cannot be determined. The equal argument is the size of every part but the last, the constant unequal if the sizes
+// vary, or 0 if that is unknown.
 func assignOffsets(parts []backend.Part, equal int64) []backend.Part {
 	slices.SortFunc(parts, func(a, b backend.Part) int { return a.Number - b.Number })
 	if equal == 0 {
@@ -130,8 +130,8 @@ const unequal int64 = -1
 // maxLayouts is the maximum number of uploads whose layouts are kept.
 const maxLayouts = 4096
 
-// layouts stores the part sizes of the uploads that this process writes to. Without it
-// assignOffsets has to guess.
+// layouts records the part sizes of the uploads that this process is writing, so that assignOffsets does not have to
+// guess them.
 type layouts struct {
 	mu sync.Mutex
 	// size maps each Upload.ID to the size shared by all parts except the last, or to the constant
@@ -139,8 +139,8 @@ type layouts struct {
 	size map[string]int64
 }
 
-// add records the part size that a part's number and offset imply. Part 1 is ignored, because it
-// may be the only part, and shorter than announced.
+// add records the part size implied by a part's number and offset. Part 1 is ignored, because if it is the only part,
+// it may be shorter than its declared size.
 func (l *layouts) add(id string, number int, offset, size int64) {
 	if number == 1 {
 		return

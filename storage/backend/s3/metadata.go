@@ -56,8 +56,8 @@ func parseMetadata(header http.Header) (m content.Metadata, token string) {
 	return m, token
 }
 
-// withoutChunking removes the coding aws-chunked, which describes the request that stored an object.
-// Some servers report it as a coding of the content.
+// withoutChunking removes "aws-chunked" from a Content-Encoding value. It only describes how the object was uploaded,
+// but some servers report it as if it applied to the content.
 func withoutChunking(encoding string) string {
 	codings := slices.DeleteFunc(strings.Split(encoding, ","), func(coding string) bool {
 		return strings.TrimSpace(coding) == "aws-chunked"
@@ -131,8 +131,8 @@ func isTooLarge(err error) bool {
 	return ok && answer.Code == codeMetadataTooLarge
 }
 
-// crowdsOut reports whether adding token to the user metadata may exceed the size limit. Some servers count the header
-// prefix of each key.
+// crowdsOut reports whether the user's metadata leaves no room for the upload token within the size limit. It counts
+// each key's header prefix toward the total, because some servers do.
 func crowdsOut(user map[string]string, token string) bool {
 	size := len(userPrefix + tokenKey + token)
 	for key, value := range user {
@@ -141,8 +141,9 @@ func crowdsOut(user map[string]string, token string) bool {
 	return size > maxUserMetadata
 }
 
-// isOwn reports whether an object was created by a write with opts. If the token did not fit into the metadata, the
-// object must have the same user metadata, and either the server confirmed the write or the checksum matches.
+// isOwn reports whether the object was created by a write that used opts. It normally compares tokens. If the token was
+// too large to store, it instead requires matching user metadata and either a confirmation from the server or a
+// matching checksum.
 func isOwn(info backend.Info, opts backend.CompleteOptions, confirmed bool) bool {
 	if info.Token != "" || !crowdsOut(opts.Metadata.User, opts.Token) {
 		return info.Token == opts.Token

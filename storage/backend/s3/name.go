@@ -72,8 +72,8 @@ func splitName(name string) (bucket, key string, err error) {
 	return bucket, key, validateKey(key)
 }
 
-// validatePrefix checks the folder that holds a store's records. The folder must follow the rules
-// for record keys, and be short enough to leave 900 bytes for the key.
+// validatePrefix validates the key prefix under which records are stored. It must follow the same rules as record keys
+// and leave room for a 900-byte key.
 func validatePrefix(prefix string) error {
 	if prefix == "" {
 		return nil

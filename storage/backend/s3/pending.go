@@ -14,7 +14,7 @@ import (
 
 var _ backend.PendingLister = (*Backend)(nil)
 
-// splitPlace splits "bucket/prefix/"; the prefix may be empty.
+// splitPlace splits "bucket/prefix/" into a bucket and a possibly empty prefix.
 func splitPlace(op, place string) (bucket, prefix string, err error) {
 	bucket, prefix, _ = strings.Cut(place, "/")
 	if err := ValidateBucket(bucket); err != nil {

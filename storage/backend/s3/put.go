@@ -53,9 +53,9 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	return info, err
 }
 
-// Put tests whether the server enforces If-None-Match, which saves a lookup for each later object. The test only pays
-// off for many objects, so it first runs after firstPutTest writes. It is repeated every putTestInterval writes, in
-// case it failed for an unrelated reason.
+// Put probes whether the server enforces If-None-Match, because if it does, later writes can skip their existence
+// check. The probe only pays off for many objects, so it first runs after firstPutTest writes. It is repeated every
+// putTestInterval writes, in case it failed for an unrelated reason.
 const (
 	firstPutTest    = 16
 	putTestInterval = 1000

@@ -36,7 +36,7 @@ type Records struct {
 	core   *minio.Core
 	bucket string
 	prefix string
-	// etagForm holds the [etagForm] for If-Match.
+	// etagForm records whether ETags in If-Match headers should be quoted. It holds an [etagForm] value.
 	etagForm atomic.Int32
 	// detecting is a mutex that serializes detectETagForm.
 	detecting chan struct{}
@@ -120,7 +120,8 @@ func (s *Records) putOnce(ctx context.Context, op, key string, body []byte, n re
 	case err != nil:
 		return "", s.fail(t, op, key, n, err)
 	case !isVersion(storage.Version(info.ETag)):
-		// The record was written, but the response has no version to use for the next write.
+		// The record was written, but the response lacks the version that the next write needs. Report an unknown
+		// outcome, so that the caller reads the record to find out.
 		return "", &storage.Error{Op: op, Name: key, Kind: storage.ErrUnknown}
 	}
 	return storage.Version(info.ETag), nil
@@ -235,16 +236,18 @@ func (s *Records) fail(t *exchange, op, key string, n requestKind, err error) er
 		return out
 	}
 	if asked, ok := errors.AsType[*backend.PauseError](e.Err); ok {
-		// Drop the pause, because a state store backoff would be mistaken for one requested by a transfer's server.
+		// Unwrap the PauseError. Otherwise a backoff requested by the state store would be mistaken for one requested
+		// by the server of a transfer.
 		e.Err = asked.Err
 	}
 	switch minio.ToErrorResponse(err).Code {
 	case minio.NoSuchBucket:
-		// If the bucket is missing, it is unknown whether the record exists.
+		// A missing bucket says nothing about the record, so report the store as unavailable rather than the record as
+		// not found.
 		e.Kind = storage.ErrUnavailable
 	case "ExistingObjectIsDirectory":
-		// A record key is never a folder. versitygw returns this code when a create races with a
-		// delete of the same key.
+		// Record keys never refer to folders, but versitygw returns this code when a create races with a delete of the
+		// same key.
 		e.Kind = storage.ErrConflict
 	}
 	return out

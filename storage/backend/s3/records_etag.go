@@ -14,7 +14,8 @@ import (
 type etagForm int32
 
 const (
-	// etagUntested is the initial state. It acts like etagQuoted until a swap succeeds or the form is detected.
+	// etagUntested means that it is not yet known which form the server accepts. ETags are quoted until a conditional
+	// write succeeds or a test determines the form.
 	etagUntested etagForm = iota
 	// etagQuoted is the standard form.
 	etagQuoted

@@ -10,9 +10,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// Site returns a string that identifies the server of c and how requests to it are made. It
-// contains no credentials. The result is the server's URL, with the region and the addressing style
-// in the query. For AWS it is only the query.
+// Site returns a string that identifies c's server and how to address it, without any credentials. It is the endpoint
+// URL with the region and addressing style as query parameters. For AWS, the endpoint is omitted.
 func (c Config) Site() string {
 	c = c.withDefaults()
 	if c.Endpoint == DefaultEndpoint {
@@ -65,8 +64,8 @@ func Unusable(pool *backend.BufferPool, err error) *Backend {
 	return failing(Config{Pool: pool}, fmt.Errorf("invalid AWS_ENDPOINT_URL or other AWS setting: %w", err))
 }
 
-// failingWith returns a store whose requests all fail with err. The store reports the same site as s,
-// because a transfer records that site and may later use it with other credentials.
+// failingWith returns a backend whose requests all fail with err. Its Site method returns the same value as that of s,
+// because a transfer saves the value and may use it later with other credentials.
 func (s *Backend) failingWith(err error) *Backend {
 	return failing(Config{Pool: s.pool, Endpoint: s.cfg.Endpoint, Region: s.cfg.Region, Addressing: s.cfg.Addressing}, err)
 }

@@ -137,8 +137,8 @@ func (s *Backend) checkTags(ctx context.Context, name string, want map[string]st
 	return nil
 }
 
-// tagsToRestore returns the tags to restore after an object is copied onto itself. It writes them once as a test, and
-// fails if they cannot be written.
+// tagsToRestore saves an object's tags before it is copied onto itself, on servers that may drop them during the copy.
+// It also writes them back once, to fail before the copy if they could not be restored.
 func (s *Backend) tagsToRestore(ctx context.Context, name string, tagged bool) (map[string]string, error) {
 	if !s.mayDropTags() {
 		return nil, nil

@@ -63,9 +63,8 @@ func withProxyAdvice(dial objstore.Dialer) objstore.Dialer {
 	}
 }
 
-// exchange holds the additional options of one request, and the details observed in its response.
-// It is stored in the request's context, because minio-go gives no other access to the HTTP
-// request.
+// exchange holds extra options for a single request and records details of its response. It is passed in the request's
+// context, because minio-go provides no other access to the HTTP request.
 type exchange struct {
 	ctx context.Context
 	// bucket is the request's bucket.
@@ -145,8 +144,7 @@ func (t *exchange) recordResponse(start time.Time, resp *http.Response, err erro
 	}
 }
 
-// exchangeTransport is a transport that applies the exchange in a request's context to that
-// request.
+// exchangeTransport is a transport that applies the extra options stored in each request's context; see exchange.
 type exchangeTransport struct {
 	next                                  *aws.Transport
 	unsigned, requesterPays, awaitRenewal bool
@@ -166,8 +164,8 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 		req.URL.RawQuery = t.query
 	}
 	if t.body != nil && req.ContentLength > 0 && req.ContentLength == int64(len(t.body.Data)) {
-		// With GetBody the transport retries a request on a connection that was closed while idle,
-		// but only if nothing was written.
+		// Setting GetBody lets the transport retry the request if an idle connection was closed before anything was
+		// written to it.
 		req.GetBody = func() (io.ReadCloser, error) { return t.body.Reader(), nil }
 	} else if req.Body != nil {
 		body, err := io.ReadAll(req.Body)
@@ -188,8 +186,9 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	changed := len(t.header) > 0 || t.query != "" || rt.requesterPays
 	resp, err := rt.next.Send(req, t.bucket, changed)
 	if err == nil && isDecompressed(req, resp) {
-		// Retry accepting gzip to get the stored bytes. Requests do not accept gzip by default, because a proxy might
-		// then compress an object that is stored uncompressed. Signatures do not cover this header.
+		// Retry with "Accept-Encoding: gzip" to get the bytes as stored. We don't send that header by default, because
+		// a proxy might then compress an object that is stored uncompressed. The header is not covered by the
+		// signature.
 		_ = resp.Body.Close() // discard the decompressed body
 		req = req.Clone(req.Context())
 		req.Header.Set("Accept-Encoding", "gzip")

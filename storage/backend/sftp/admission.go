@@ -11,39 +11,40 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// admissionTimeout is how long a caller waits for an account's other users when none of them finishes. They may be
-// transferring large files.
+// admissionTimeout is how long a caller waits for the account's other operations if none of them finishes. The timeout
+// restarts whenever one does. The wait is limited because they may be transferring large files.
 const admissionTimeout = 5 * time.Second
 
-// suspicionPause is how long permission errors are accepted as final after a caller timed out waiting for exclusive
-// access, unless the server is known to limit open files. Otherwise, while a large file is being transferred, every
-// forbidden file would block the account.
+// suspicionPause limits how often a "permission denied" error is double-checked by retrying while no other operation is
+// using the account. If waiting for the others times out, such errors are accepted as genuine for this long, unless the
+// server is known to limit open files. Otherwise each permission error during a large transfer would stall all other
+// operations on the account.
 const suspicionPause = time.Minute
 
-// logoutDelay is how long a server may still count a connection that was closed.
+// logoutDelay is how long a server may keep counting a connection toward its limits after the connection is closed.
 const logoutDelay = time.Second
 
 // admission counts the concurrent operations (users) on an account. A server may limit the open files per session,
 // connection or login name, and reject further files with "permission denied". That error is therefore final only if
 // the operation had exclusive access to the account. The fields are guarded by the pool's lock.
 type admission struct {
-	// admitted is the number of active users. queued is the number of callers waiting for exclusive access.
+	// admitted is the number of active operations. queued is the number of callers waiting for exclusive access.
 	admitted, queued int
-	// reserved is true while a user has exclusive access and has not opened its file yet.
+	// reserved is true while an operation has exclusive access to the account but has not yet opened its file.
 	reserved bool
-	// departed is when a user last finished. disconnected is when a connection was last closed.
+	// departed is when an operation last finished. disconnected is when a connection was last closed.
 	departed, disconnected time.Time
 	// gaveUp is when a caller last timed out waiting for exclusive access.
 	gaveUp time.Time
 }
 
-// sourceKey marks the context in which an upload reads its source. The read is not counted as a separate user, because
-// it would deadlock with the upload.
+// sourceKey is the context key that marks an upload's reads from its source. Such reads do not count as separate
+// operations on the account, because they could then deadlock waiting for the upload itself.
 type sourceKey struct{}
 
-// admit waits until the account has capacity for another user or, if sole is set, until it has no users. After
-// admissionTimeout, it admits a non-exclusive user anyway. The caller must hold the lock, which is released while
-// waiting.
+// admit waits until the account has capacity for another operation or, if sole is set, until no other operation is
+// active. If sole is not set, the operation is admitted after admissionTimeout regardless. The caller must hold the
+// lock, which is released while waiting.
 func (c *Client) admit(ctx context.Context, g *group, to account, sole bool) bool {
 	hasRoom := func() bool { return g.queued == 0 && !g.reserved && g.admitted < c.limitsOf(to).files }
 	if sole {
@@ -70,7 +71,8 @@ func (c *Client) admit(ctx context.Context, g *group, to account, sole bool) boo
 	return true
 }
 
-// depart undoes admit. The caller holds the lock.
+// depart records that an operation started by admit has finished, and wakes those waiting for their turn. The caller
+// holds the lock.
 func (g *group) depart(sole bool) {
 	g.admitted--
 	g.reserved = g.reserved && !sole
@@ -78,10 +80,9 @@ func (g *group) depart(sole bool) {
 	g.notify()
 }
 
-// suspectedLimit records a failure to open a file or folder that may have been caused by the account's other open
-// files.
+// suspectedLimit records a failure to open a file or folder that may have been caused by a server limit on open files.
 type suspectedLimit struct {
-	// refusal is the error to report if there is no such limit.
+	// refusal is the original error, which is reported if the server turns out to have no open file limit.
 	refusal error
 	users   int
 }
@@ -90,8 +91,9 @@ type suspectedLimit struct {
 // the lock.
 func (c *Client) limitsFiles(to account) bool { return c.limitsOf(to).files < math.MaxInt }
 
-// unresolved returns the error to report if exclusive access could not be obtained. Unless the server is known to limit
-// open files, the permission error is taken at face value. The caller must hold the lock.
+// unresolved returns the error to report when a permission error could not be double-checked, because other operations
+// kept using the account. That is a temporary error if the server is known to limit open files, and the original error
+// otherwise. The caller must hold the lock.
 func (c *Client) unresolved(to account, suspected *suspectedLimit) error {
 	if !c.limitsFiles(to) {
 		return suspected.refusal
@@ -100,7 +102,7 @@ func (c *Client) unresolved(to account, suspected *suspectedLimit) error {
 	return errcode.Errorf(errcode.StatusRetry, "%s%s", text, serverText(suspected.refusal))
 }
 
-// awaitCloses waits until the server has closed the files of users that already finished.
+// awaitCloses waits for the server to acknowledge any CLOSE requests left outstanding by finished operations.
 func (s *sessionLease) awaitCloses(ctx context.Context) {
 	closes := map[*session]*call{}
 	s.client.mu.Lock()
@@ -117,8 +119,8 @@ func (s *sessionLease) awaitCloses(ctx context.Context) {
 	}
 }
 
-// endOtherConnections closes all other idle connections to a ProFTPD server for a user with exclusive access, because
-// MaxTransfersPerUser counts idle connections as transfers.
+// endOtherConnections closes the account's other idle connections if the server is ProFTPD, whose MaxTransfersPerUser
+// limit counts idle connections as transfers. It is called by an operation with exclusive access to the account.
 func (s *sessionLease) endOtherConnections(ctx context.Context) {
 	if !s.conn.isProFTPD() {
 		return
@@ -131,9 +133,10 @@ func (s *sessionLease) endOtherConnections(ctx context.Context) {
 	_ = retry.Sleep(ctx, max(left, 0)) // the caller checks ctx
 }
 
-// ownHandle is like handle, for the file or folder that the lease was acquired for. If a permission error may be due to
-// an open file limit, it records that in the lease. If a retry with exclusive access succeeds, it limits the account to
-// half the number of users that were active when the open failed.
+// ownHandle is like handle, but for the operation's main file or folder, and also detects a server limit on open files.
+// If a permission error may be due to such a limit, it marks the lease so that the operation is retried with no others
+// running. If that retry succeeds, it limits the account to half as many concurrent operations as were active at the
+// time of the failure.
 func (r caller) ownHandle(opening *call) (string, error) {
 	handle, err := r.handle(opening)
 	c := r.client
@@ -141,7 +144,8 @@ func (r caller) ownHandle(opening *call) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	g := c.groups[to]
-	// A finished user's file may still be open in another session.
+	// Determine whether other files may have been open at the same time. Any other session counts, because it may still
+	// have a file open from a finished operation.
 	beside := opening.users > 1 || g.admitted > 1 || len(g.sessions) > 1
 	maySuspect := r.resolves == nil && r.among > 0 && (c.limitsFiles(to) || time.Since(g.gaveUp) > suspicionPause)
 	switch {
@@ -159,7 +163,7 @@ func (r caller) ownHandle(opening *call) (string, error) {
 	return handle, err
 }
 
-// repeated returns the use with which to retry after the server rejected a request.
+// repeated returns the kind of session to use for retrying a request that the server rejected.
 func (u use) repeated() use {
 	if u == useAlone {
 		return useAlone

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// algorithmKind is one of the lists that client and server negotiate.
+// algorithmKind is a category of algorithms, such as ciphers or MACs, that the SSH client and server negotiate.
 type algorithmKind struct {
 	// name is the library's name for the kind, and keyword is the ssh_config directive that sets
 	// it.
@@ -22,8 +22,8 @@ type algorithmKind struct {
 	defaults, old []string
 }
 
-// The preferred host key algorithm is the one whose fingerprint OpenSSH shows. The last key
-// exchange algorithm and the last MAC are offered only as a last resort, as they are by curl.
+// Default algorithm lists. The first host key algorithm matches OpenSSH's preference, so that both show the same
+// fingerprint. The final key exchange and MAC algorithms are offered only as a last resort, as in curl.
 var (
 	hostKeyKind = algorithmKind{"host key", "HostKeyAlgorithms", union([]string{
 		ssh.CertAlgoED25519v01, ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSASHA512,

@@ -19,7 +19,8 @@ type body struct {
 	// ctx is the request's context. abort cancels the reader's context.
 	ctx   context.Context
 	abort context.CancelFunc
-	// socket is a copy of the connection for Abort, which must not access fields that Read modifies.
+	// socket is the underlying connection. Abort uses this separate reference because it must not access fields that
+	// Read modifies.
 	socket net.Conn
 	// retain makes Close keep the file open for further ranges.
 	retain bool
@@ -50,8 +51,8 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, b.err
 }
 
-// mayMeanEnd reports whether err is a failure that some servers send instead of EOF. A generic failure does not qualify
-// if the reported size is 0, because 0 may mean that the size is unknown.
+// mayMeanEnd reports whether a read error may just mean EOF, because some servers respond with a generic failure at the
+// end of a file. If the reported size is 0, which may mean unknown, only an empty response counts.
 func (b *body) mayMeanEnd(err error) bool {
 	atEnd := b.reader.at == b.info.Size
 	return atEnd && isFailure(err) && (b.info.Size > 0 || errors.Is(err, errNoData))
@@ -70,7 +71,8 @@ func (b *body) confirmEnd(refusal error) error {
 	return err
 }
 
-// explain adjusts the host's fallback level after a failed read, and returns the error to report.
+// explain handles a failed read and returns the error to report. If too many or too large requests may have caused the
+// failure, it also reduces them for the host.
 func (b *body) explain(err error) error {
 	r := b.reader
 	cause := err

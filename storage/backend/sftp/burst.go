@@ -2,9 +2,10 @@ package sftp
 
 import "time"
 
-// A burst is the initial phase of transferring many small files. A login takes about ten round trips and a new
-// connection starts slowly, so most bursts finish sooner without one. During a burst, new sessions therefore use the
-// existing connections. Afterwards they are replaced by new connections, which add bandwidth.
+// A burst is the initial phase of a transfer of many small files. A login takes about ten round trips and a new
+// connection starts slowly, so most bursts finish sooner without opening more connections. Sessions opened during a
+// burst therefore share the existing connections. After the burst they are replaced by new connections, which add
+// bandwidth.
 const (
 	// burstLogins is the duration of a burst, as a multiple of the time a login takes.
 	burstLogins = 5
@@ -14,7 +15,7 @@ const (
 	burstShared   = 4
 )
 
-// noteSmallFile starts the group's burst the first time a small file finds that even the least used session is busy.
+// noteSmallFile starts the burst phase the first time a small file arrives while even the least loaded session is busy.
 func (g *group) noteSmallFile(least *session, u use) {
 	if g.burstEnd.IsZero() && least.openSSH && int(least.users.Load()) >= least.spread(u) {
 		g.burstEnd = time.Now().Add(burstLogins * least.conn.loginTime)
@@ -23,7 +24,8 @@ func (g *group) noteSmallFile(least *session, u use) {
 
 func (g *group) inBurst() bool { return time.Now().Before(g.burstEnd) }
 
-// mostShared returns the number of shared sessions at which a caller stops opening more, to avoid another login.
+// mostShared returns how many shared sessions an account may open for operations of kind u. For listings and bursts of
+// small files, it allows only as many as fit on one connection, to avoid further logins.
 func (g *group) mostShared(u use, most limits) int {
 	switch {
 	case u == useList:

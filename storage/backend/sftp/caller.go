@@ -13,12 +13,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// errCrowded is the cause of a failure that may be due to too many concurrent operations in a session. The limit has
-// already been lowered, so a retry will show whether the failure is genuine.
+// errCrowded is the cause of a failure that may be due to too many operations sharing a session. By the time it is
+// returned, fewer are allowed per session, so the operation should be retried.
 var errCrowded = errors.New("too many concurrent operations in SFTP session")
 
-// caller sends requests on behalf of one user of a session. Requests that are still queued when its context is done are
-// dropped.
+// caller sends requests in a session on behalf of a single operation. Requests that are still queued when its context
+// is done are dropped.
 type caller struct {
 	*sessionLease
 	ctx context.Context
@@ -84,14 +84,14 @@ func statusOf(c *call, want byte) error {
 	return status
 }
 
-// fallBack lowers the number of users per session for the account if session sharing may have caused err. It returns
-// the error to report.
+// fallBack lowers the account's limit on concurrent operations per session if sharing the session may have caused err.
+// It returns the error to report.
 func (r caller) fallBack(c *call, err error) error {
 	users := max(c.users, int(r.users.Load()))
 	opens := c.kind == packetOpen || c.kind == packetOpendir
 	transfers := c.kind == packetRead || c.kind == packetWrite || c.kind == packetReaddir
-	// STAT needs no handle, so a "not found" error can't be caused by other users. Retrying it in an exclusive session
-	// would block them for every new folder in an upload.
+	// STAT needs no handle, so a "not found" error can't be caused by sharing the session. Retrying it in an exclusive
+	// session would stall other operations each time an upload creates a folder.
 	absent := r.recognized && c.kind == packetStat && errors.Is(err, fs.ErrNotExist)
 	if users > 1 && isRefusal(err) && !absent {
 		r.refusedAmong.Store(int32(users))
@@ -109,7 +109,8 @@ func (r caller) fallBack(c *call, err error) error {
 	return err
 }
 
-// tooManyUsers returns the error to report for errCrowded.
+// tooManyUsers returns a temporary error that wraps errCrowded, for a request that may have failed because too many
+// operations shared its session.
 func tooManyUsers() error {
 	return &errcode.Error{Code: errcode.StatusRetry, Message: "server rejected concurrent requests", Err: errCrowded}
 }

@@ -16,9 +16,9 @@ import (
 // therefore statted by path before they are opened and after they are closed. The open file is statted only as a last
 // resort, when there is no other way to detect a change.
 
-// openCarefully stats the file and then opens it. For a metadata-only request, it opens the file only if that is the
-// only way to confirm its version. If the request rejects the file's attributes, it returns that error in declined
-// without opening the file.
+// openCarefully opens a file on a server that may delete files once they are read. It stats the file first, and if req
+// rejects the result, returns that error as declined without opening the file. For a metadata-only request, it opens
+// the file only if there is no other way to confirm its version.
 func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode.Error, err error) {
 	h.described, err = r.describePath(h.path)
 	h.needsFstat = err == nil && h.described == fileserver.UnknownFile && (!req.DescribesOnly() || req.Size >= 0)
@@ -40,7 +40,7 @@ func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode
 	return nil, h.open(r)
 }
 
-// closeFile closes the file and keeps the lease.
+// closeFile closes the file without releasing the session lease.
 func (b *body) closeFile() error {
 	h := b.handle
 	if !h.isOpen {

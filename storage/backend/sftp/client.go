@@ -99,7 +99,7 @@ func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend,
 	return &bound, nil
 }
 
-// statFile is Stat without the guard.
+// statFile implements Stat without the access check.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	return backend.StatByHead(ctx, c.openRange, at)
 }
@@ -175,7 +175,8 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 		b.reader = newReader(ahead.caller, b.handle.file, r.Offset, end, toEnd)
 	}
 	if b.reader.keepsFiles && !b.reader.alone && info.Small() && !req.DescribesOnly() {
-		// Read the file now, because the body's watchdog would mistake waiting behind other users' files for a stall.
+		// Read the small file before returning the body. In a shared session it may have to wait behind other files,
+		// and the body's stall detection would mistake that wait for an unresponsive server.
 		b.reader.timeout = c.transport.Config().StallTimeout
 		b.err = b.reader.load()
 		if b.err != nil {

@@ -46,7 +46,7 @@ func (a account) server() serverName { return serverName{a.host, a.port} }
 // timeout returns how long the server may take to accept a connection or to respond to a request.
 func (a account) timeout() time.Duration { return cmp.Or(a.network.FirstByteTimeout, openTimeout) }
 
-// connection is a connection to a server, with the connections to its jump hosts.
+// connection is an SSH connection to a server, along with the connections to any jump hosts.
 type connection struct {
 	*ssh.Client
 	// via is the previous jump host, or nil.

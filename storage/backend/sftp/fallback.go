@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// fallbackLevel selects how much to reduce concurrency for a host. A failure raises the level for a period of
+// fallbackLevel determines how much concurrency is reduced for a host. A failure raises the level for the duration of
 // limitMemory. Each level includes the restrictions of the previous one.
 type fallbackLevel int
 
@@ -15,7 +15,8 @@ const (
 	noFallback fallbackLevel = iota
 	// oneChannel gives each session its own connection.
 	oneChannel
-	// fewRequests and oneRequest apply only to servers that are not known to process requests in order.
+	// fewRequests and oneRequest further reduce the number of requests in flight. They apply only to servers that are
+	// not known to process requests in order.
 	fewRequests
 	oneRequest
 )
@@ -57,8 +58,8 @@ func (c *Client) raiseFallback(to account, level fallbackLevel) {
 	}
 }
 
-// isOutdated reports whether a new session would use a different block size or request limit than s. The caller must
-// hold the lock.
+// isOutdated reports whether the host's fallback level has changed since session s was opened, so that s uses the wrong
+// block size or request limit. The caller must hold the lock.
 func (c *Client) isOutdated(s *session) bool {
 	return !s.ordered && max(s.fallback, oneChannel) != max(c.fallbackOf(s.conn.account), oneChannel)
 }

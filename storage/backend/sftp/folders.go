@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// createFolders is CreateFolders without the guard.
+// createFolders implements CreateFolders without the access check.
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	return c.createWith(ctx, at, caller.makeFolder)
 }

@@ -21,14 +21,15 @@ const (
 // handle is a file that is open for reading, together with its session lease.
 type handle struct {
 	lease *sessionLease
-	// file is the server's handle.
+	// file is the SFTP handle returned by the server.
 	file string
 	path string
 	// isOpen is false before the file is opened, and after it was closed while the lease is kept.
 	isOpen bool
-	// described holds the attributes that a possible delete-on-read server reported before the file was opened.
+	// described holds the attributes obtained before opening the file, on servers that may delete files on read.
 	described fileserver.File
-	// needsFstat is true if a possible delete-on-read server would not stat the file by path.
+	// needsFstat is true if the server may delete files on read and refused to stat the path, so the open handle must
+	// be statted instead.
 	needsFstat bool
 }
 
@@ -38,8 +39,8 @@ func (h *handle) open(r caller) (err error) {
 	return err
 }
 
-// download is the key under which open files are retained. Requests have the same key if they are
-// for the same file and their contexts have the same Done channel.
+// download identifies a file that is kept open between the range requests of one download. Requests belong to the same
+// download if they are for the same file and their contexts share a Done channel.
 type download struct {
 	account account
 	path    string
@@ -135,8 +136,8 @@ func (r caller) closeAfter(handle string, outstanding []*call) error {
 	return r.status(r.startClose(handle))
 }
 
-// dismiss closes a read-only handle, ignoring the result. It waits for the response only if a later request could
-// overtake the CLOSE and exceed the server's handle limit.
+// dismiss closes a read-only handle, ignoring any rejection. It waits for the response only if the server may process
+// requests out of order, because a later OPEN could then run first and exceed the server's limit on open handles.
 func (r caller) dismiss(handle string) error {
 	closing := r.startClose(handle)
 	if r.ordered {

@@ -16,8 +16,8 @@ import (
 // maxPinnedTypes limits the number of servers whose pinned key type is remembered.
 const maxPinnedTypes = 1024
 
-// verifier checks the host key of one server against the request's fingerprints, if there are any,
-// and otherwise against the known_hosts files. For a jump host, a match in either is enough.
+// verifier checks a server's host key against the fingerprints in the request or, if there are none, against the
+// known_hosts files. For a jump host, a match in either is sufficient.
 type verifier struct {
 	client *Client
 	hop    hop
@@ -25,8 +25,7 @@ type verifier struct {
 	known *knownHosts
 	// algorithms lists the host key algorithms to offer in the next handshake.
 	algorithms []string
-	// refused holds the keys that match no fingerprint, and reason is the error for the first of
-	// them.
+	// refused holds the host keys that did not match any fingerprint. reason is the error for the first such key.
 	refused []ssh.PublicKey
 	reason  error
 }

@@ -18,7 +18,7 @@ import (
 // so keys specified by the user come first.
 type keyring struct {
 	signers []ssh.Signer
-	// notes explain why keys cannot be used.
+	// notes holds messages explaining why some keys could not be used.
 	notes []string
 }
 
@@ -61,7 +61,7 @@ func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 	for _, key := range named {
 		r.addKey(key, all, agent)
 	}
-	// As in ssh, the default files come after the agent, unless the agent has their keys.
+	// As in ssh, offer the default key files after the agent's keys. Default keys that the agent also holds go first.
 	for _, key := range defaults {
 		if slices.ContainsFunc(agent, func(s ssh.Signer) bool { return openssh.SameKey(s.PublicKey(), key.Public) }) {
 			r.addKey(key, all, agent)
@@ -96,8 +96,8 @@ func (r *keyring) read(files, optional []string) (keys []namedKey) {
 	return keys
 }
 
-// addKey adds key and its certificates to the keyring, provided that the matching private key is
-// available: either among the keys in all, or from the agent.
+// addKey adds key and its certificates to the keyring if the matching private key is available from the agent or from
+// the key files in the all argument.
 func (r *keyring) addKey(key namedKey, all []namedKey, agent []ssh.Signer) {
 	var signer ssh.Signer
 	var certified []ssh.Signer

@@ -19,7 +19,7 @@ type knownHosts struct {
 	// addresses lists the names under which the server is looked up in the files. As in ssh, a line
 	// without a port also applies to a server on a different port if there is no key for that port.
 	addresses []string
-	// keys holds the keys of the first address, and types holds the key types of all addresses.
+	// keys holds the known keys for the first entry in addresses. types holds the known key types for all entries.
 	keys  []knownhosts.KnownKey
 	types []string
 	// hasAuthority is true if a @cert-authority line applies.
@@ -113,7 +113,7 @@ func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) e
 	return e
 }
 
-// noKey is a key that matches no host.
+// noKey is a dummy public key that matches no known_hosts entry.
 type noKey struct{}
 
 func (noKey) Type() string                        { return "none" }

@@ -22,13 +22,13 @@ const (
 	// blanksAtEnd is how many consecutive responses without any names are treated as the end of a listing. Some servers
 	// never signal the end in any other way, but a single empty response may just be a page of hidden files.
 	blanksAtEnd = 8
-	// listedAtATime is how many folders a listing reads concurrently.
+	// listedAtATime is the number of folders that a listing reads concurrently.
 	listedAtATime = 32
 	// maxReaddirs limits the pipelined READDIR requests per folder, for servers that process requests in order.
 	maxReaddirs = 8
 )
 
-// listFolder is List without the guard.
+// listFolder implements List without the access check.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	u, err := url.Parse(at.URL())
 	if err != nil {

@@ -24,7 +24,7 @@ const (
 	methodKey         = "publickey"
 )
 
-// thePassword represents the password in login.tried.
+// thePassword is the text recorded in login.tried when password authentication is attempted.
 const thePassword = "the password"
 
 // refusedUnasked is the ssh package's error text for a keyboard-interactive login that is rejected without a prompt.
@@ -45,7 +45,7 @@ type login struct {
 	refused bool
 	// accepted is true if the server accepted the password as one step of a multi-step login.
 	accepted bool
-	// unanswered is the prompt that followed the password, if any.
+	// unanswered is the text of any further prompt that the server sent after the password.
 	unanswered string
 }
 
@@ -66,8 +66,8 @@ func (c *Client) newLogin(ctx context.Context, h hop) (l *login, err error) {
 	return l, err
 }
 
-// rememberLogin records that a login succeeded even though the password was rejected, so that later connections don't
-// send the password.
+// rememberLogin is called after a successful login. If the server rejected the password and accepted a key instead, it
+// records that, so that later connections don't send the password.
 func (c *Client) rememberLogin(to account, l *login) {
 	if !l.refused || l.accepted {
 		return
@@ -135,9 +135,9 @@ func (l *login) answer(_, _ string, questions []string, _ []bool) (answers []str
 	return answers, nil
 }
 
-// disconnects returns patterns that match the text of a disconnect error, because the library has
-// no type for it. The first pattern matches any disconnect. The second matches temporary causes,
-// such as a server that is busy or stopping.
+// disconnects returns regular expressions for recognizing disconnect errors by their text, since the ssh package does
+// not export a type for them. The first matches any disconnect. The second matches temporary causes, such as a server
+// that is busy or shutting down.
 var disconnects = sync.OnceValues(func() (disconnect, temporary *regexp.Regexp) {
 	return regexp.MustCompile(`ssh: disconnect, reason \d+: (.*)`),
 		regexp.MustCompile(`(?i)reason 12:|connections|sessions|clients|users|maximum number|time.?out|timed out|try again|later|busy|shut`)

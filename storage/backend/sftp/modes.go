@@ -46,7 +46,7 @@ func (c *Client) Describe(ctx context.Context, at backend.Location) (backend.Inf
 	return c.Guard.Stat(ctx, at, c.describeAny)
 }
 
-// describeAny is Describe without the guard.
+// describeAny implements Describe without the access check.
 func (c *Client) describeAny(ctx context.Context, at backend.Location) (info backend.Info, _ error) {
 	err := c.withAttributes(ctx, at, func(_ caller, _ string, found attributes) error {
 		info = dirEntry{attributes: found}.info()

@@ -59,13 +59,13 @@ type call struct {
 	ctx  context.Context
 	id   uint32
 	kind byte
-	// users is how many users the session had when the request was started.
+	// users is the number of operations that were sharing the session when the request was started.
 	users int
 	// request is nil once it has been sent. pooled is its buffer, if that came from the mux's pool.
 	request packet
 	pooled  *[]byte
-	// progress is the last time a response arrived for a request queued between the previous pending request and this
-	// one.
+	// progress is when the server last answered a request that was queued between the previous pending call and this
+	// one. It shows that the server has not stalled while this call waits for its turn.
 	progress time.Time
 
 	// done is closed once the remaining fields are set. buffer backs content if it came from the mux's pool.

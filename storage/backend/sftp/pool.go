@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// maxShared is the number of sessions per account at which no more shared sessions are opened.
+	// maxShared limits the sessions that are opened for sharing. No more are opened once an account has this many
+	// sessions of any kind.
 	maxShared = 8
 	// maxIdle is the maximum number of idle sessions per account.
 	maxIdle = 16
@@ -31,11 +32,11 @@ const (
 	// each open file.
 	maxUsers          = 128
 	maxUsersUnordered = 16
-	// Another session is opened when every session has this many users. A server may execute a session's requests one
-	// at a time, which matters for slow requests such as fsync.
+	// A new session is opened once every existing session has this many concurrent operations. The limit is lower for
+	// slow requests such as fsync, because a server may execute a session's requests one at a time.
 	spreadFast = 32
 	spreadSlow = 4
-	// limitMemory is how long a limit observed on a server stays in effect.
+	// limitMemory is how long to remember a limit that was observed on a server.
 	limitMemory = 10 * time.Minute
 )
 
@@ -43,24 +44,24 @@ const (
 type use int
 
 const (
-	// useAlone is for a file that may be large. It gets an exclusive session, because it needs the whole window and
-	// would delay other transfers.
+	// useAlone is for files that may be large. Each gets an exclusive session, because it needs the whole SSH channel
+	// window and would delay other transfers.
 	useAlone use = iota
-	// The following uses share sessions. useRead is for reading a small file or for a single request, useWrite is for
-	// uploading a small file, and useList is for listing a folder.
+	// The following kinds of operations share sessions: useRead reads a small file or sends a single request, useWrite
+	// uploads a small file, and useList lists a folder.
 	useRead
 	useWrite
 	useList
-	// useRepeat is for retrying requests that were rejected in a shared session. It gets exclusive use of one of the
-	// shared sessions.
+	// useRepeat retries requests that the server rejected while other operations shared their session, to find out
+	// whether sharing was the cause. It gets exclusive use of one of the shared sessions.
 	useRepeat
 )
 
 // pool holds the state shared by all backends returned by [Client.Bind].
 type pool struct {
 	mu sync.Mutex // guards the fields below
-	// groups holds all sessions, and conns all connections. turns holds one semaphore for each address,
-	// which limits how many connections are being opened at a time.
+	// groups holds all sessions, and conns holds all connections. loginPermits holds a semaphore for each server that
+	// limits concurrent connection attempts.
 	groups       map[account]*group
 	conns        map[account][]*sharedConn
 	loginPermits map[serverName]chan struct{}
@@ -76,8 +77,8 @@ type pool struct {
 	retained map[download][]*handle
 }
 
-// limits holds the limits observed on a server: users per session, shared sessions per account, and open files per
-// account.
+// limits holds the limits observed on a server: concurrent operations per session, shared sessions per account, and
+// open files per account.
 type limits struct {
 	users, sessions int
 	files           int
@@ -94,7 +95,7 @@ type group struct {
 	// callers is the number of acquire calls in progress. opening counts those that are opening a session, and
 	// openingShared those that are opening a shared one.
 	callers, opening, openingShared int
-	// burstEnd is zero until the burst begins; see burst.go.
+	// burstEnd is when the initial burst of small files ends, or zero if it has not started; see burst.go.
 	burstEnd time.Time
 	// changed, if not nil, is closed to wake waiting callers when the group's state changes.
 	changed chan struct{}
@@ -103,34 +104,37 @@ type group struct {
 	failure *errcode.Error
 }
 
-// sessionLease entitles one operation (a user) to send requests in a session.
+// sessionLease allows a single operation, called a user of the session, to send requests in that session.
 type sessionLease struct {
 	*session
 	client *Client
 	pass   *hostgate.Pass
 	// alone is true if the lease has exclusive use of the session.
 	alone bool
-	// kept is true if the session has not responded since it was last idle, so it may have been closed.
+	// kept is true if the session was taken from the idle pool and has not responded since, so the server may have
+	// closed it.
 	kept bool
-	// repeats is true if the lease is for useRepeat.
+	// repeats is true if the operation is retrying rejected requests with the session to itself; see useRepeat.
 	repeats bool
-	// refusedAmong is the number of users the session had when a request was last rejected while it was shared, or 0.
+	// refusedAmong is the number of operations that were sharing the session when the server last rejected a request,
+	// or 0 if that never happened.
 	refusedAmong atomic.Int32
-	// among is the number of users on the account when this one was admitted, including itself, or 0 if this user is
-	// not counted.
+	// among is the number of operations that were active on the account when this operation was admitted, including
+	// itself. It is 0 if this operation does not count toward the account's limit.
 	among int
-	// suspected is set if this user hit a possible open file limit. resolves is the suspected limit that this lease is
-	// testing with exclusive access to the account.
+	// suspected is set if this operation failed to open a file, possibly because the server limits open files. resolves
+	// is set on the retry of such an operation, which runs with no others on the account to find out whether that limit
+	// exists.
 	suspected, resolves *suspectedLimit
 }
 
-// takesUsers reports whether the session can accept another user.
+// takesUsers reports whether the session can accept another operation.
 func (s *session) takesUsers() bool {
 	_, alive := s.state()
 	return alive && !s.exclusive && !s.retired
 }
 
-// load returns the session's effective number of users. A session reserved for a retry counts as full.
+// load returns the number of operations using the session. A session reserved for a retry counts as full.
 func (s *session) load() int {
 	if s.repeating {
 		return maxUsers + 1
@@ -138,7 +142,8 @@ func (s *session) load() int {
 	return int(s.users.Load())
 }
 
-// spread returns the number of users at which opening another session is preferred for u.
+// spread returns the number of concurrent operations at which s counts as busy, so that a further operation of kind u
+// should get a new session.
 func (s *session) spread(u use) int {
 	if u == useRead && s.ordered {
 		return spreadFast
@@ -146,7 +151,7 @@ func (s *session) spread(u use) int {
 	return spreadSlow
 }
 
-// leastUsed returns the least loaded session that accepts users, or nil.
+// leastUsed returns the least loaded session that accepts new operations, or nil.
 func (g *group) leastUsed() (least *session) {
 	for _, s := range g.sessions {
 		if s.takesUsers() && (least == nil || s.load() < least.load()) {
@@ -165,8 +170,8 @@ func (g *group) count(counts func(*session) bool) (n int) {
 	return n
 }
 
-// choose selects a session for a new user. If s is nil, the caller should open a session if open is true, and wait
-// otherwise.
+// choose selects a session for a new operation. If it returns nil, the caller should open a new session if open is
+// true, and wait otherwise.
 func (g *group) choose(u use, most limits) (s *session, open bool) {
 	s = g.leastUsed()
 	if s == nil {
@@ -256,7 +261,7 @@ func passOf(ctx context.Context) *hostgate.Pass {
 	return pass
 }
 
-// enter admits a user to an account and returns a lease.
+// enter admits an operation to an account and returns its session lease.
 func (c *Client) enter(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (s *sessionLease, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -349,8 +354,8 @@ func (c *Client) awaitChange(ctx context.Context, g *group) {
 	}
 }
 
-// awaitOthers waits for the session's earlier users to finish. On a slow network link they may outlast the timeout, in
-// which case they run concurrently with the new user.
+// awaitOthers waits up to timeout for the other operations in the session to finish. On a slow link they may take
+// longer, in which case the caller proceeds concurrently with them.
 func (s *sessionLease) awaitOthers(ctx context.Context, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -362,7 +367,7 @@ func (s *sessionLease) awaitOthers(ctx context.Context, timeout time.Duration) {
 	}
 }
 
-// join adds a user to a session. The caller holds the lock.
+// join adds an operation to a session. The caller must hold the lock.
 func (c *Client) join(s *session, u use) *sessionLease {
 	responses, _ := s.state()
 	reused := s.idle != nil
@@ -376,8 +381,8 @@ func (c *Client) join(s *session, u use) *sessionLease {
 	return &sessionLease{session: s, client: c, alone: s.exclusive, repeats: s.repeating, kept: reused && s.idleAt == responses}
 }
 
-// release releases the lease. broken indicates that a request may still be outstanding or a file may still be open. The
-// session then accepts no new users, and is closed once its other users finish.
+// release releases the lease. broken indicates that a request may still be outstanding or a file may still be open. In
+// that case the session accepts no new operations, and is closed once the remaining ones finish.
 func (s *sessionLease) release(broken bool) {
 	defer s.pass.Leave()
 	defer s.conn.counted.Release()
@@ -480,31 +485,33 @@ func (c *Client) lower(to account, users, sessions int) {
 	c.limits[to] = known
 }
 
-// limitUsers lowers the account's limit on users per session.
+// limitUsers lowers the account's limit on concurrent operations per session.
 func (s *sessionLease) limitUsers(users int) {
 	s.client.mu.Lock()
 	defer s.client.mu.Unlock()
 	s.client.lower(s.conn.account, users, math.MaxInt)
 }
 
-// blameSharing is called when requests that were rejected in a session with refusedAmong users succeed on retry. It
-// limits sessions to half that many users. It does nothing if refusedAmong is 0.
+// blameSharing is called when requests that the server rejected in a shared session succeed on their own, which
+// suggests that too many operations shared it. It lowers the limit per session to half of refusedAmong, the number that
+// were sharing it. It does nothing if refusedAmong is 0.
 func (s *sessionLease) blameSharing(refusedAmong int) {
 	if refusedAmong > 0 {
 		s.limitUsers(refusedAmong / 2)
 	}
 }
 
-// stopSharing limits the account to one user per session, after a rejection that can only be retried in a new attempt.
-// It returns the error to report.
+// stopSharing is called when sharing a session may have caused a rejection, but the request cannot simply be repeated.
+// It limits the account to one operation per session, and returns a temporary error so that the caller starts a new
+// attempt.
 func (s *sessionLease) stopSharing() error {
 	s.limitUsers(1)
 	return tooManyUsers()
 }
 
 // withLease runs requests in a session and returns the lease if they succeed. It retries if an idle session turns out
-// to be closed, or if the session had too many users. Requests rejected in a shared session are retried in an exclusive
-// one; if they then succeed, the limit on users per session is lowered.
+// to be closed, or if too many operations were sharing the session. Requests rejected in a shared session are retried
+// in an exclusive one; if they then succeed, the limit on operations per session is lowered.
 func (c *Client) withLease(ctx context.Context, to account, u use, requests func(caller) error) (*sessionLease, error) {
 	refusedAmong := 0
 	var suspected *suspectedLimit

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxPieces is the number of pending requests at which a reader stops eagerly requesting the remainder of short
-// responses.
+// maxPieces limits a reader's pending requests on servers that return less data than requested. Each short response
+// needs another request for the rest, and beyond this limit the reader stops sending those ahead of time.
 const maxPieces = 256
 
 // errNoData is returned for a READ response that contains no data.
@@ -23,16 +23,15 @@ type reader struct {
 	file string
 	// from is the first byte of the range.
 	from int64
-	// at is the next byte to deliver, and next is the next byte to request. Requests stop at
-	// horizon, the end of the range. If toEnd is set, they pass it to find the end of the file.
+	// at is the offset of the next byte to return, and next is the offset of the next byte to request. horizon is the
+	// end of the range. Requests stop there, unless toEnd is set, in which case they continue until EOF.
 	at, next, horizon int64
 	toEnd             bool
 	// pending holds the requests whose bytes have not been delivered, in the order of their offsets.
 	pending []*read
 	// after, if not nil, is an FSTAT request queued behind all reads so far.
 	after *call
-	// rest is the undelivered part of the current block, and pooled is its buffer. err is returned
-	// after rest.
+	// rest is the unread part of the current block, and pooled is its buffer. err is returned once rest is exhausted.
 	rest   []byte
 	pooled *[]byte
 	err    error
@@ -111,9 +110,9 @@ func (r *reader) fill() {
 	}
 }
 
-// nextSize returns the size of the next request. A delete-on-read server may empty a file after it is downloaded, which
-// would hide that a writer truncated it. For such servers, the last reported byte and the one after it are therefore
-// read in a single request, which reveals a reported size that is too small.
+// nextSize returns the size of the next read request. For servers that may delete files on read, the final request asks
+// for one byte more than the reported size, to detect a size that is too small. Such a server may empty the file once
+// it has been downloaded, which would otherwise hide that a writer had truncated it.
 func (r *reader) nextSize() int64 {
 	block := int64(r.blockSize())
 	switch left := r.horizon - r.next; {
@@ -133,7 +132,8 @@ func (r *reader) request(from, size int64) *read {
 	return &read{call: r.start(newPacket(packetRead, r.file).offset(from).uint32(uint32(size))), from: from, size: size}
 }
 
-// mayReceive reports whether the request at index i may be received before its data is needed.
+// mayReceive reports whether the reader may process the response to pending request i ahead of time. That may add a
+// request for missing data, so it is allowed only while fewer than maxPieces are pending.
 func (r *reader) mayReceive(i int) bool { return i < len(r.pending) && len(r.pending) < maxPieces }
 
 // receive waits for the pending request at index i. If the response is short, it requests the remainder.
@@ -173,8 +173,8 @@ func (r *reader) data(block *read) ([]byte, error) {
 	return data[:min(int64(size), block.size)], nil
 }
 
-// load waits for the whole of a small file and the FSTAT that follows it. It returns only errStalled; Read returns
-// other errors when it reaches them.
+// load reads all of a small file into memory, and waits for the FSTAT request that follows the reads. It fails only if
+// the server stalls. Any other error is returned later, by Read.
 func (r *reader) load() error {
 	r.fill()
 	var err error

@@ -10,7 +10,8 @@ import (
 type serverKind struct {
 	// recognized is true if the server software is known and supports several open files per session.
 	recognized bool
-	// keepsFiles is true if reading a file is known not to remove it. For all other servers, see careful.go.
+	// keepsFiles is true if the server is known not to delete files after they are read. See careful.go for how other
+	// servers are handled.
 	keepsFiles bool
 	// ordered is true if the server executes requests sequentially, so that dependent requests can be pipelined. The
 	// protocol guarantees this for requests on the same file, but not all servers comply.
@@ -19,7 +20,7 @@ type serverKind struct {
 	openSSH bool
 }
 
-// sharesSessions reports whether a session may have several users.
+// sharesSessions reports whether multiple operations may use a session concurrently.
 func (k serverKind) sharesSessions() bool { return k.recognized || k.keepsFiles }
 
 // identify returns the server's kind, applying the user's SFTP mode setting if there is one.
@@ -37,7 +38,8 @@ func (s *session) identify() serverKind {
 // delete-on-read servers are built with these libraries too.
 func (s *session) recognize() serverKind {
 	conn := s.conn
-	// Other servers offer some extensions of OpenSSH, and sshd and Dropbear can run any program for SFTP.
+	// Check both the banner and the extensions, because other servers offer some of OpenSSH's extensions, and sshd and
+	// Dropbear can run any program as their SFTP subsystem.
 	current := s.extensions[extensionLimits] && s.extensions["lsetstat@openssh.com"]
 	older := s.extensions["fstatvfs@openssh.com"] && s.extensions[extensionSync]
 	runsOpenSSH := (conn.isSSHD() || conn.runs("dropbear")) && (current || older)

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// removeFile is Remove without the guard.
+// removeFile implements Remove without the access check.
 func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
@@ -52,7 +52,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	return nil
 }
 
-// removeFolder is RemoveFolder without the guard.
+// removeFolder implements RemoveFolder without the access check.
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {

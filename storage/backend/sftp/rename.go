@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// renameFile is Rename without the guard.
+// renameFile implements Rename without the access check.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
 	u, err := url.Parse(from.URL())
 	target, targetErr := url.Parse(to.URL())

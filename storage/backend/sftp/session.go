@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// maxSessions is how many sessions share a connection. Each session has its own window and is
-	// cheaper to open than a connection. More sessions would only share the TCP window.
+	// maxSessions is the number of sessions per connection. Each session has its own SSH flow control window and is
+	// cheaper to open than a connection. More would not help, because they all share one TCP window.
 	maxSessions = 2
 	// maxLogins limits concurrent connection attempts per server. Many servers drop connections when more than ten are
 	// still unauthenticated.
@@ -42,12 +42,13 @@ type sharedConn struct {
 	// client is valid once ready is closed. It is nil if the login failed.
 	client *connection
 	ready  chan struct{}
-	// counted is valid once ready is closed. It lets the host limiter close the connection while all its sessions are
-	// idle.
+	// counted is the connection's registration with the host limiter, which may close the connection while all its
+	// sessions are idle. It is valid once ready is closed.
 	counted *hostgate.Conn
 	// loginTime is how long it took to connect and log in.
 	loginTime time.Duration
-	// writing is held while a request is written, unless the server is sshd; see [wholeWriter].
+	// writing prevents the requests of different channels from being interleaved, which some servers cannot handle; see
+	// [wholeWriter]. It is not used if the server is OpenSSH's sshd.
 	writing chan struct{}
 	// sessions counts the sessions that are open or being opened. full means that no more can be
 	// opened.
@@ -91,17 +92,18 @@ type session struct {
 	limits *call
 	// fallback is the host's fallback level at the time the session was opened.
 	fallback fallbackLevel
-	// dismissed is the last CLOSE whose response was not awaited, or nil.
+	// dismissed is the most recent CLOSE request that was sent without waiting for its response, or nil.
 	dismissed atomic.Pointer[call]
 
 	// The remaining fields are modified only while holding the pool's lock.
 
 	// users is the number of active leases.
 	users atomic.Int32
-	// exclusive is true if the session accepts no new users until its exclusive lease is released. retired is true if
-	// it will never accept new users.
+	// exclusive is true if the session accepts no new operations until its exclusive lease is released. retired is true
+	// if it will never accept any again.
 	exclusive, retired bool
-	// extra is true if this session exceeds the connection's maxSessions. It is closed after the burst.
+	// extra is true if this session was opened in excess of maxSessions during a burst of small files. It is closed
+	// when the burst ends.
 	extra bool
 	// repeating is true while the session has a useRepeat lease, and so counts as full.
 	repeating bool
@@ -209,7 +211,8 @@ func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
 	return nil
 }
 
-// begin opens a session that was already reserved in conn.sessions.
+// begin opens a new session on conn and returns a lease for it. The caller must already have counted the session in
+// conn.sessions.
 func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLease, error) {
 	s := &session{conn: conn}
 	opened := panics.Start(ctx, func() error { return c.openChannel(ctx, s) })
@@ -342,7 +345,7 @@ func (c *Client) leave(conn *sharedConn, full bool) {
 	if conn.sessions > 0 {
 		return
 	}
-	// Nothing more will be written, so a failure does not matter.
+	// Ignore the error from Close, since there is nothing left to write.
 	_ = conn.client.Close()
 	conn.counted.Closed()
 	if g := c.groups[conn.account]; g != nil {

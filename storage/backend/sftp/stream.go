@@ -8,23 +8,24 @@ import (
 )
 
 const (
-	// mostStreams is how many channels an upload uses by default. worthStream is the minimum number
-	// of unsent bytes per channel that justifies using another channel.
+	// mostStreams is the default number of SSH channels used for an upload. Another channel is added only if at least
+	// worthStream bytes per channel remain to be sent.
 	mostStreams = 4
 	worthStream = 8 << 20
 )
 
-// stream writes a subset of an upload's blocks, in order. A channel transfers at most one window per round trip, so a
-// high-latency server needs several streams.
+// stream writes a subset of an upload's blocks, in order, over one SSH channel. A channel transfers at most one flow
+// control window per round trip, so a high-latency link needs several streams.
 type stream struct {
 	user caller
-	// file is the server's handle.
+	// file is the SFTP handle returned by the server.
 	file string
 	// end closes the file and releases the session.
 	end func()
 }
 
-// keepInOrder makes further uploads to an account use one stream.
+// keepInOrder makes later uploads to an account write sequentially over a single stream, instead of over several in
+// parallel.
 func (c *Client) keepInOrder(to account) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -37,17 +38,17 @@ func (c *Client) keepInOrder(to account) {
 // maxInOrder limits the number of accounts that keepInOrder remembers.
 const maxInOrder = 1024
 
-// mayWiden reports whether the file may be written by several streams, and thus out of order. The
-// server must be OpenSSH, and the upload must use a temporary file. The server must also report the
-// file's size, which would reveal that it appends writes instead of honoring their offsets.
+// mayWiden reports whether the file may be written by several streams in parallel, and thus out of order. The server
+// must be OpenSSH, and the upload must use a temporary file. The server must also report the file's size, so that we
+// can detect if it appends writes instead of honoring their offsets.
 func (w *writer) mayWiden() bool {
 	w.client.mu.Lock()
 	defer w.client.mu.Unlock()
 	return w.user.openSSH && !w.inPlace() && w.created.Exists && !w.client.inOrder[w.account]
 }
 
-// widen opens additional streams in the background. Their requests use the writing context. The returned function
-// closes them.
+// widen opens additional upload streams in the background, using the given context for their requests. The returned
+// function closes them.
 func (w *writer) widen(writing context.Context) (done func()) {
 	ctx, cancel := context.WithCancel(writing)
 	var opening sync.WaitGroup

@@ -14,7 +14,7 @@ func (c *Client) SetModTime(ctx context.Context, at backend.Location, change bac
 	return c.Guard.SetModTime(ctx, at, change, c.setModTime)
 }
 
-// setModTime is SetModTime without the guard. It sends SETSTAT.
+// setModTime implements SetModTime using SETSTAT, without the access check.
 func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	u, err := url.Parse(at.URL())
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// uploadConn implements [fileserver.Conn]. The server must support only open, write and close. It may reject any other
-// request.
+// uploadConn implements [fileserver.Conn]. It requires only that the server support open, write and close; any other
+// request may be rejected.
 type uploadConn struct {
 	ctx     context.Context
 	client  *Client
@@ -28,14 +28,16 @@ type uploadConn struct {
 	account account
 	// destination and partial are paths on the server.
 	destination, partial string
-	// timeout is how long an operation may take, unless it reads or writes content.
+	// timeout is the timeout for operations that transfer no file data.
 	timeout time.Duration
 
-	// user has no lease until an operation needs one. cancel cancels its context.
+	// user sends the upload's requests. It acquires a session lease only when an operation first needs one. cancel
+	// cancels its context.
 	user   caller
 	cancel context.CancelFunc
 	traits fileserver.Traits
-	// ahead holds the LSTAT requests that were pipelined with the file's CLOSE, for later Lookup calls to use.
+	// ahead holds LSTAT requests that were sent along with the file's CLOSE, so that later Lookup calls can use their
+	// results.
 	ahead map[string]*call
 	// wasIdle is true if the session has not responded since it was last idle. broken is true if it must not be reused
 	// for another file.
@@ -115,8 +117,8 @@ func (c *uploadConn) release() {
 	c.ahead = nil
 }
 
-// pipelines reports whether requests may be sent without waiting for earlier responses. This requires a temporary file,
-// which cannot be mistaken for complete before it is verified and renamed.
+// pipelines reports whether requests may be sent without waiting for earlier responses. That is safe only when writing
+// to a temporary file, which nobody can mistake for the finished upload until it is verified and renamed.
 func (c *uploadConn) pipelines() bool { return c.user.ordered && !c.upload.Outgoing.InPlace }
 
 // call runs requests in the session. It fails if the server makes no progress within timeout.
@@ -127,7 +129,8 @@ func (c *uploadConn) call(timeout time.Duration, requests func(caller) error) er
 	return c.conclude(panics.Call(c.ctx, func() error { return requests(c.user.withTimeout(timeout)) }))
 }
 
-// conclude converts the error from a series of requests, and releases the lease if it has become unusable.
+// conclude converts the error from a series of SFTP requests to the form that package fileserver expects, and releases
+// the session lease if it is no longer usable.
 func (c *uploadConn) conclude(err error) error {
 	if optional(err) == nil {
 		c.wasIdle = false
@@ -147,8 +150,8 @@ func (c *uploadConn) conclude(err error) error {
 	return cmp.Or(canceled, err)
 }
 
-// callIdempotent is like call, but retries if an idle session turns out to be closed, or if the session had too many
-// users.
+// callIdempotent is like call, but retries if an idle session turns out to be closed, or if too many operations were
+// sharing the session.
 func (c *uploadConn) callIdempotent(requests func(caller) error) error {
 	for {
 		if err := c.connect(); err != nil {
@@ -163,8 +166,9 @@ func (c *uploadConn) callIdempotent(requests func(caller) error) error {
 	}
 }
 
-// confirm calls attempt. If a request is rejected in a shared session and matters returns true for the error, it
-// retries in an exclusive session. If the retry succeeds, the limit on users per session is lowered.
+// confirm calls attempt and double-checks a rejection that may have been caused by sharing the session, by retrying in
+// an exclusive session. It does so only for errors for which matters returns true. If the retry succeeds, the limit on
+// concurrent operations per session is lowered.
 func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) error {
 	if c.user.sessionLease != nil {
 		c.user.refusedAmong.Store(0)
@@ -197,8 +201,8 @@ func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) err
 	return err
 }
 
-// resolve calls attempt. If opening the file fails because of a suspected open file limit, it retries with exclusive
-// access to the account.
+// resolve calls attempt. If the server may have refused to open the file only because too many files are open, resolve
+// retries while no other operation is using the account.
 func (c *uploadConn) resolve(attempt func() error) error {
 	for {
 		err := attempt()
@@ -233,8 +237,8 @@ func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
 	}
 	matters := func(err error) bool {
 		if errors.Is(err, fs.ErrNotExist) {
-			// Every upload sees "not found", so recheck it only if a wrong result from an unrecognized server could
-			// cause a file to be overwritten.
+			// "Not found" is the normal result during an upload, so double-check it only if the server is unrecognized
+			// and a wrong answer could cause a file to be overwritten.
 			return name == c.destination && !c.upload.Replace && !c.user.recognized
 		}
 		return isRefusal(err)
@@ -299,9 +303,8 @@ func (r caller) setstat(request packet, pipelined bool) error {
 	return optional(r.status(setting))
 }
 
-// sourceMode returns the permissions of the source, minus the bits that the server withholds from
-// new files. The argument own is the permissions that the server gave the new file; these never
-// include execute bits.
+// sourceMode returns the source's permissions, minus the bits that the server's umask would clear. That mask is
+// inferred from own, the permissions that the server gave the new file, which never include execute bits.
 func sourceMode(u *upload.Upload, own fs.FileMode) fs.FileMode {
 	if u.Mode == nil || u.Mode() == 0 {
 		return own

@@ -13,8 +13,8 @@ import (
 	"godwit/storage/backend/upload"
 )
 
-// A checkpoint syncs the file and reports progress. Nothing is written during a checkpoint, so the
-// interval between checkpoints is checkpointShare times the duration of the last one, but at least
+// These constants control how often an upload pauses to sync the file and report progress. To keep the overhead low,
+// the interval between such checkpoints is checkpointShare times the duration of the last one, but at least
 // minCheckpoint and at most maxCheckpoint.
 const (
 	minCheckpoint   = 2 * time.Second
@@ -96,9 +96,9 @@ func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io
 	}, nil
 }
 
-// lookAhead pipelines the lookups that the publisher makes after a file is closed. The destination is looked up this
-// early only for small files, which are renamed immediately, and only on servers whose rename also fails if the
-// destination exists.
+// lookAhead sends the LSTAT requests that the Publisher will need after the file is closed, without waiting for the
+// responses. It includes the destination only for small files, which are renamed immediately, and only if the server's
+// rename would also fail for an existing destination.
 func (c *uploadConn) lookAhead() {
 	if !c.pipelines() {
 		return
@@ -116,37 +116,38 @@ type writer struct {
 	upload  *upload.Upload
 	account account
 	name    string
-	// user carries the timeout for writes. slow is the longer timeout for syncing, closing or renaming the file.
+	// user sends requests with the timeout for writes. slow is the longer timeout for syncing, closing or renaming the
+	// file.
 	user caller
 	slow time.Duration
-	// pipelines is the result of [uploadConn.pipelines].
+	// pipelines is true if requests may be sent without waiting for earlier responses; see [uploadConn.pipelines].
 	pipelines bool
 
-	// file is the server's handle.
+	// file is the SFTP handle returned by the server.
 	file string
 	// begun is set once the server may have opened the file.
 	begun bool
-	// syncing and describing are the FSYNC and the FSTAT that were sent with the last write, or nil.
+	// syncing and describing are the FSYNC and FSTAT requests that were pipelined with the last write, or nil.
 	syncing, describing *call
 	// created and beforeClose hold the open file's attributes, if the server reports them.
 	created, beforeClose fileserver.Entry
 
-	// The server has acknowledged the bytes before offset at, and has synced the bytes before offset
-	// synced.
+	// at is the offset up to which the server has acknowledged the data, and synced is the offset up to which it has
+	// synced the data to disk.
 	at, synced int64
 	// syncs is set if the file can be synced. syncFailed is set if the server could not store part
 	// of the file.
 	syncs, syncFailed bool
 
-	// streams write the file. The first stream uses the main session; further streams arrive on the
-	// channel more.
+	// streams holds the streams that are writing the file. The first uses the main session. Additional streams are
+	// received from the more channel as they are opened.
 	streams []*stream
 	more    chan *stream
 	turn    int
 	// widened is set once an additional stream has written to the file. closeFailed is set if the server failed to
 	// close an additional stream's handle.
 	widened, closeFailed atomic.Bool
-	// pending are the writes that are not acknowledged yet, in order.
+	// pending holds the unacknowledged writes, in order.
 	pending []pendingWrite
 	flow    *outflow.Flow
 }
@@ -161,8 +162,8 @@ func (w *writer) inPlace() bool { return w.upload.Outgoing.InPlace }
 
 // run writes the file. It calls closing right after sending the CLOSE request.
 func (w *writer) run(content io.Reader, closing func()) error {
-	// A complete file is opened only if it must be synced, because some servers truncate a file
-	// that is opened again.
+	// If the file was already fully written, reopen it only if it still needs to be synced, because some servers
+	// truncate a file when it is reopened.
 	size := w.upload.Size
 	if w.Offset > 0 && w.Offset == size && (!w.syncs || w.synced == size) {
 		return nil
@@ -219,8 +220,9 @@ func (w *writer) openFile(r caller) (stat *call, err error) {
 	if w.Offset == 0 {
 		flags |= openCreate
 	}
-	// On OpenSSH, don't truncate a temporary file, so that a delayed OPEN cannot destroy a later attempt's data. The
-	// size check detects a longer leftover file. Other servers may reject writes without the truncate flag.
+	// On OpenSSH, open temporary files without truncating them, so that a delayed OPEN cannot destroy data written by a
+	// later attempt. If a longer file was left over, the final size check catches it. Other servers may reject writes
+	// without the truncate flag.
 	if w.Offset == 0 && (w.inPlace() || !w.user.openSSH) {
 		flags |= openTruncate
 	}
@@ -318,11 +320,10 @@ func (w *writer) rewrite(r caller, file string, offset int64) error {
 func (w *writer) fill(content io.Reader) error {
 	due := time.Now().Add(minCheckpoint)
 	for next := w.Offset; next < w.upload.Size; {
-		// An in-place upload ignores the request to end early, because the server may process a
-		// partial file.
+		// In-place uploads ignore a request to stop early, because the server might process the incomplete file.
 		ending := w.upload.Ending() && !w.inPlace()
-		// Sync early, because unsynced bytes must be read back when the upload resumes. On a link
-		// that breaks often, this keeps the read-back short and avoids repeating it.
+		// Sync early, because any unsynced bytes must be read back and verified when the upload resumes. On an
+		// unreliable link, this limits how much is read back and avoids verifying the same bytes again.
 		early := w.syncs && (w.synced < w.Offset || (w.synced == 0 && next >= window && w.upload.Size > 2*window))
 		if started := time.Now(); ending || early || started.After(due) {
 			if err := w.checkpoint(); err != nil {
@@ -356,7 +357,7 @@ func (w *writer) fill(content io.Reader) error {
 	return w.await(0)
 }
 
-// await processes write responses as they arrive, until no more than most writes are pending.
+// await processes write responses as they arrive, until the number of pending writes is within the given limit.
 func (w *writer) await(most int) error {
 	for len(w.pending) > most || (len(w.pending) > 0 && w.pending[0].call.isDone()) {
 		p := w.pending[0]
@@ -398,8 +399,8 @@ func (w *writer) checkpoint() error {
 	return nil
 }
 
-// sync makes the acknowledged bytes durable. It is not retried after an error, because a second
-// fsync succeeds although the bytes are lost.
+// sync makes the acknowledged bytes durable. It is not retried after an error, because a second fsync would succeed
+// even though the data was lost.
 func (w *writer) sync() error {
 	if !w.syncs || w.synced == w.at {
 		return nil
@@ -418,7 +419,7 @@ func (w *writer) sync() error {
 	return optional(err)
 }
 
-// report reports the acknowledged bytes, unless the caller has stopped waiting for the upload.
+// report reports the acknowledged bytes as progress, unless the caller has stopped waiting for the upload.
 func (w *writer) report() {
 	switch {
 	case w.user.ctx.Err() != nil:

@@ -31,7 +31,7 @@ func PartialURL(destination *url.URL, token string) string {
 	return partial.String()
 }
 
-// BackupName returns the name to which a destination is moved while the temporary file partial
+// BackupName returns the name under which an existing destination is kept while the temporary file named by partial
 // replaces it.
 func BackupName(partial string) string { return strings.TrimSuffix(partial, partSuffix) + oldSuffix }
 

@@ -16,11 +16,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// Upload describes an upload to a protocol implementation.
+// Upload holds the parameters of an upload, as passed to a protocol implementation.
 type Upload struct {
-	// URL is canonical. It may carry a secret query.
+	// URL is in canonical form. Its query string may contain secrets.
 	URL string
-	// Method is the HTTP method for the protocols that send everything in one request.
+	// Method is the HTTP method for protocols that upload the whole file in a single request.
 	Method string
 	// Headers are the user's headers. They are sent only to the exact origin of URL.
 	Headers []place.Header
@@ -29,9 +29,9 @@ type Upload struct {
 	// ContentType is the media type of the content, unless Headers sets one. Name is a file name to
 	// suggest to the server, or "".
 	ContentType, Name string
-	// Size of the content in bytes.
+	// Size is the size of the content in bytes.
 	Size int64
-	// SHA256 of the content in hex; "" when it is not known.
+	// SHA256 is the hex-encoded SHA-256 of the content, or "" if it is not known.
 	SHA256 string
 	// Replace allows an upload to a file server to replace an existing file.
 	//
@@ -39,7 +39,7 @@ type Upload struct {
 	// opened yet. Mode may be nil.
 	Replace bool
 	Mode    func() fs.FileMode
-	// OnlyUnchanged restricts Replace to the file that existed when Send started.
+	// OnlyUnchanged allows Replace to overwrite the destination only if it has not changed since Send started.
 	OnlyUnchanged bool
 	// ExactMode sets exactly the permissions returned by Mode, which must not be nil, on an SFTP server. If the server
 	// rejects them, the temporary file is not renamed.
@@ -50,22 +50,22 @@ type Upload struct {
 	// concurrent requests. For both, 0 selects the protocol's default.
 	PartSize    int64
 	Connections int
-	// Session is the known state of the session.
+	// Session is the last known state of the upload session.
 	Session outgoing.Session
 	// Open returns length bytes of the content, starting at offset. If it returns an
 	// *errcode.Error, the upload call fails with that error.
 	Open func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
-	// OpenQuietly is like Open, but for bytes that are read without being sent. These bytes are not
-	// counted and not rate-limited. OpenQuietly may be nil; see [Upload.Reread].
+	// OpenQuietly is like Open, but is for reading bytes that will not be uploaded, so they are neither counted nor
+	// rate-limited. It may be nil; see [Upload.Reread].
 	OpenQuietly func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
-	// Finishing, if not nil, reports whether the upload must stop sending new content requests. Send then fails with
-	// server.stopping.
+	// Finishing, if not nil, reports whether the upload has been asked to stop. If so, Send starts no more requests
+	// with content and fails with server.stopping.
 	Finishing func() bool
 	// MostConnections returns how many connections the host currently allows. A result of 0 or a
 	// nil function means no limit.
 	MostConnections func() int
-	// Connected, if not nil, is called with the number of connections that carry content. A new connection is counted
-	// before MostConnections is called to check whether it may be opened.
+	// Connected, if not nil, is called with the number of connections that are uploading data. A new connection is
+	// included in the count before MostConnections is consulted about opening it.
 	Connected func(n int)
 }
 
@@ -78,7 +78,7 @@ func (d *Upload) Reread(ctx context.Context, offset, length int64) (io.ReadClose
 	return d.OpenQuietly(ctx, offset, length)
 }
 
-// Ending reports whether the upload must stop sending new content requests.
+// Ending reports whether the upload has been asked to stop and must not start new requests with content.
 func (d *Upload) Ending() bool { return d.Finishing != nil && d.Finishing() }
 
 // Body returns a function that opens n bytes of the content, starting at offset. The function may
@@ -92,7 +92,7 @@ func (d *Upload) Body(ctx context.Context, offset, n int64) func() (io.ReadClose
 	}
 }
 
-// AtATime returns how many content requests may run concurrently. own is the protocol's default.
+// AtATime returns how many upload requests may run concurrently. The own argument is the protocol's default.
 func (d *Upload) AtATime(own int) int {
 	n := own
 	if d.Connections > 0 {
@@ -125,23 +125,24 @@ type Choice struct {
 
 // Opened is the result of creating a session.
 type Opened struct {
-	// Session has Protocol and Reason set if the upload must switch to a different protocol.
+	// Session is the new session. Its Protocol and Reason fields are set only if the upload must switch to a different
+	// protocol.
 	outgoing.Session
-	// Answer is set if the upload is already complete.
+	// Answer is the server's final response if the upload is already complete, and nil otherwise.
 	Answer *Answer
 }
 
-// Found describes how much of an upload the server has.
+// Found describes how much of an upload the server has received.
 type Found struct {
 	Offset  int64
 	Expires time.Time
-	// Answer is set when the upload is complete.
+	// Answer is the server's final response if the upload is complete, and nil otherwise.
 	Answer *Answer
 }
 
 // Answer is a server's response to an upload.
 type Answer struct {
-	// Redacted is the part that is safe to show.
+	// Redacted is the part of the response that is safe to show to users.
 	Redacted content.Response
 	// Body is the beginning of the response body, at most 64 KiB. Size is the length of
 	// the whole body, or content.UnknownSize.
@@ -187,8 +188,8 @@ func Crashed(err error) *Failure {
 	}}
 }
 
-// SendError marks e as an error that occurred while sending. If e has no subject, SendError sets
-// the subject to the host of u. The argument u may be nil.
+// SendError marks e as having occurred while sending. If e.Subject is empty and u is not nil, it sets e.Subject to u's
+// host.
 func SendError(e *errcode.Error, u *url.URL) *errcode.Error {
 	e.Attribute("send")
 	if u != nil && e.Subject == "" {

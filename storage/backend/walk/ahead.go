@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// nearMemory limits prefetching: a folder is prefetched only if the finished reads that precede it use fewer bytes
-	// than this. If all finished reads together use more than aheadMemory, those farthest ahead are dropped. A running
-	// read uses at most minSortMemory until the walker reaches its folder.
+	// nearMemory and aheadMemory limit the memory used for prefetching, in bytes. A folder is prefetched only if the
+	// prefetched folders before it in the listing use less than nearMemory. If all prefetched folders together exceed
+	// aheadMemory, those farthest ahead are dropped. A prefetch in progress uses at most minSortMemory until the walk
+	// reaches its folder.
 	nearMemory  = 2 << 20
 	aheadMemory = 12 << 20
 	// folderOverhead is a folder's size in memory, excluding its entries. runOverhead is the memory needed to read one
@@ -27,9 +28,10 @@ const (
 	runOverhead    = 64 << 10
 	// maxAheadRuns limits how many sorted runs a prefetched folder may spill to disk before the walker reaches it.
 	maxAheadRuns = 64
-	// maxLead limits how long a listing waits out rate limiting that prefetching may have caused.
+	// maxLead is the maximum time that a listing waits for a rate limit to clear if prefetching may have triggered it.
 	maxLead = time.Minute
-	// repeatedWithin is how close together two failures must be to suggest a connection limit.
+	// repeatedWithin is used to detect that a server limits connections. If two prefetches fail within this interval
+	// although their folders are readable, the listing assumes that it does.
 	repeatedWithin = 5 * time.Second
 )
 
@@ -54,31 +56,31 @@ type ahead struct {
 	limit       func() int
 	// excused is the last time the walker successfully read a folder whose prefetch had failed.
 	excused time.Time
-	// queue holds the known folders that the walker has not reached yet, in listing order. For each parent, it contains
-	// only the first subfolder whose read was never started.
+	// queue holds the known folders that the walk has not reached yet, in listing order. Of a parent's subfolders that
+	// are still waiting to be prefetched, only the first is in the queue.
 	queue []*fetch
-	// running is the number of reads whose result has not been received from the ended channel yet.
+	// running is the number of folder reads whose results have not yet been received from the ended channel.
 	running int
 	ended   chan *fetch
-	// held is the memory used by finished reads in the queue, in bytes.
+	// held is the memory in bytes used by the prefetched folders in the queue.
 	held int
-	// caughtUp is when the successful reads would have finished if they had run sequentially. Until then, a rejected
-	// request may be due to rate limiting.
+	// caughtUp estimates when a listing without prefetching would have finished reading the same folders. Until then,
+	// this listing has sent requests faster than it otherwise would, so a rejected request may be due to rate limiting.
 	caughtUp time.Time
 }
 
-// fetch is the prefetch of one folder.
+// fetch holds the state of a single folder prefetch.
 type fetch struct {
 	path   string
 	parent *folder
 	state  fetchState
-	// last is set if the parent's next subfolder is not in the queue yet.
+	// last is true if this is the last of its parent's subfolders to have been queued so far.
 	last  bool
 	began time.Time
-	// capacity is the folder's memory limit once the walker has reached it, and 0 until then.
+	// capacity is the folder's memory limit in bytes. It is 0 until the walk reaches the folder.
 	capacity atomic.Int64
 
-	// The results. After a failure, notBefore is the earliest time at which the server accepts a retry.
+	// Results of the prefetch. After a failure, notBefore is the earliest time at which the server will accept a retry.
 	folder    *folder
 	err       error
 	took      time.Duration
@@ -124,8 +126,8 @@ func (a *ahead) close() {
 	}
 }
 
-// expand starts queuing a folder's subfolders for prefetching. It may be called repeatedly. Folders below deepLevel,
-// where the tree is probably infinite, are not prefetched.
+// expand starts queuing f's subfolders for prefetching. It may be called repeatedly. Folders nested deeper than
+// deepLevel are not prefetched, because the tree is then probably infinite.
 func (a *ahead) expand(f *folder) {
 	if a.concurrency == 1 || f.subfolders == 0 || f.next != nil || strings.Count(f.path, "/") >= deepLevel {
 		return
@@ -176,8 +178,8 @@ func (a *ahead) wait() {
 	}
 }
 
-// fill starts as many reads as the limits allow. It starts none past a failed read, because the cause may affect all
-// folders.
+// fill starts as many prefetches as the limits allow. It stops at the first failed prefetch in the queue, because the
+// same problem may affect the folders after it.
 func (a *ahead) fill() {
 	before := 0
 	allowed := a.allowed()
@@ -218,7 +220,7 @@ func (a *ahead) freeCapacity() {
 	}
 }
 
-// drop discards a read. A running read is left to finish, so that its connection can be reused.
+// drop discards a prefetch. If it is still running, it is allowed to finish so that its connection can be reused.
 func (a *ahead) drop(r *fetch) {
 	if r.state == finished {
 		a.held -= r.folder.memory()
@@ -278,14 +280,14 @@ func (a *ahead) receive() {
 	panics.Raise(r.err)
 }
 
-// addLead advances caughtUp after a successful read.
+// addLead accounts for the time that a successful prefetch saved, by moving a.caughtUp forward by its duration.
 func (a *ahead) addLead(r *fetch) {
 	lead := max(a.caughtUp.Sub(r.began), 0)
 	a.caughtUp = r.began.Add(min(lead, maxLead) + r.took)
 }
 
-// isTooLarge reports whether the read may have failed with errTooLarge. It does not check the error, because backends
-// need not propagate it.
+// isTooLarge reports whether the prefetch may have been aborted because the folder is too large. It looks at how much
+// was read rather than for errTooLarge, because backends need not propagate that error.
 func (r *fetch) isTooLarge() bool { return len(r.folder.entries.runs) >= maxAheadRuns }
 
 // excuse is called when the walker successfully reads a folder whose prefetch failed. Some servers reject excess

@@ -6,8 +6,8 @@ type folder struct {
 	// parent is nil for the listed folder.
 	parent  *folder
 	entries *sorter
-	// count and sum are a fingerprint of the folder's entries that does not depend on their order.
-	// They are 0 in a tree that has no loops.
+	// count and sum form an order-independent fingerprint of the folder's entries, used to detect loops. They are 0 if
+	// the tree cannot contain loops.
 	count int
 	sum   uint64
 

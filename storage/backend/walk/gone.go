@@ -11,9 +11,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxContradictions limits how often a folder is relisted and still contains a subfolder that was reported as missing.
-// After that the folder is not relisted again: FTP servers report every forbidden folder as missing, and a folder may
-// contain thousands.
+// maxContradictions limits how often a folder is listed again in vain. When a subfolder is reported as missing, its
+// parent is relisted to confirm that it is gone. After this many failures to confirm, we stop checking, because FTP
+// servers report every forbidden folder as missing, and a folder may contain thousands of them.
 const maxContradictions = 3
 
 // recheck holds the results of relisting a folder to confirm that a subfolder is gone.
@@ -21,11 +21,11 @@ type recheck struct {
 	// names holds the sorted hashes of the names in the latest relisting. It is valid only if done is set.
 	names []uint64
 	done  bool
-	// contradictions counts the relistings that did not confirm that a missing subfolder is gone.
+	// contradictions counts how often listing the folder again failed to confirm that a missing subfolder is gone.
 	contradictions int
 }
 
-// lacks reports whether the latest relisting has no entry of any type with dir's name.
+// lacks reports whether an earlier relisting of the parent folder has already shown that dir is gone.
 func (r *recheck) lacks(dir string) bool {
 	_, found := slices.BinarySearch(r.names, hashName(dir))
 	return r.done && !found
@@ -57,8 +57,8 @@ func (w *walker) confirmGone(ctx context.Context, dir string, missing error) err
 	return e
 }
 
-// isGone relists the open folder at the given level and reports whether its subfolder dir is absent. It also requires
-// that the top-level folder is not empty.
+// isGone confirms that the subfolder dir was removed by listing its parent, w.open[level], again. It reports false if
+// the top-level folder is empty, because an unmounted disk would look the same.
 func (w *walker) isGone(ctx context.Context, level int, dir string) (bool, error) {
 	parent := w.open[level]
 	if parent.recheck.lacks(dir) {

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// lookahead is how many keys must arrive in order before the first key is yielded. It covers two
-// pages of an S3 listing, in order to detect a server that sorts only within each page.
+// lookahead is the number of keys that must arrive in sorted order before the first one is yielded. It spans two pages
+// of an S3 listing, so that a server that sorts only within each page is detected.
 const lookahead = 2000
 
 // Keys yields the entries from a server that returns a flat list of all paths, usually in byte order. The server may
@@ -101,8 +101,8 @@ func (k Keys) stream(ctx context.Context, after string, emit func(backend.Info) 
 	return nil
 }
 
-// sort reads all keys from the start and emits them in order. A server that does not sort cannot be
-// trusted to skip the right keys.
+// sort reads all keys from the beginning and emits them in order. It does not ask the server to skip any, because a
+// server that does not sort its keys might skip the wrong ones.
 func (k Keys) sort(ctx context.Context, emit func(backend.Info) bool) error {
 	all := &sorter{limit: sortMemory}
 	defer all.close()

@@ -7,13 +7,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// loopRepeats is how many levels deep a folder must contain itself to be treated as a loop. It is below Linux's limit
-// of 40 symlinks per path.
+// loopRepeats is how many times a suspected symlink loop is followed to confirm it. It is less than Linux's limit of 40
+// symlinks per path.
 const loopRepeats = 32
 
-// checkLoop returns an error if f is really a link to an ancestor folder, although the server
-// reports it as a folder. Such a link has the same entries as the ancestor, and still has them when
-// the path from the ancestor to f is repeated many times.
+// checkLoop returns an error if f is actually a symlink to one of its ancestors, even though the server reports it as a
+// folder. It detects this by checking that f has the same entries as the ancestor, and that the entries are still the
+// same after following the suspected loop many times.
 func (w *walker) checkLoop(ctx context.Context, f *folder) error {
 	probe := w.loopProbe(f)
 	if probe == "" || f.noLoop {
@@ -43,8 +43,9 @@ func (w *walker) rulesOutLoop(ctx context.Context, f *folder) bool {
 	return !f.hasSameEntries(deep)
 }
 
-// loopProbe returns the path to read to test whether f is a loop, or "" if no ancestor has the same entries. Folders
-// with a single entry need no check: a loop through them yields nothing and stops at maxDepth.
+// loopProbe returns a path for testing whether f is a symlink to an ancestor with the same entries. The path follows
+// the suspected loop loopRepeats times. The result is "" if there is no such ancestor. Folders with a single entry need
+// no check, because a loop through them yields nothing and stops at maxDepth.
 func (w *walker) loopProbe(f *folder) string {
 	if w.ReportsLinks || f.count < 2 {
 		return ""

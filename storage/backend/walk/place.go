@@ -142,13 +142,13 @@ func isDenied(err error) bool {
 	return ok && e.Code.Info().WebStatus == "FORBIDDEN"
 }
 
-// refusalsOfFiles are the error codes that may result from trying to list a file as a folder.
+// refusalsOfFiles lists the error codes that may result from trying to list a file as if it were a folder.
 var refusalsOfFiles = []errcode.Code{
 	errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.StoreDenied, errcode.Status,
 }
 
-// statPage describes the resource at a URL of a web server. A folder is recognized by a redirect to
-// a URL that ends in a slash or, if htmlIsFolder is set, by an HTML page.
+// statPage returns information about a URL on a web server. The URL is treated as a folder if it redirects to a URL
+// with a trailing slash or, when htmlIsFolder is set, if it returns an HTML page.
 func statPage(ctx context.Context, b backend.Backend, at backend.Location, htmlIsFolder bool) (backend.Info, error) {
 	req := at.Request()
 	req.Whole = true

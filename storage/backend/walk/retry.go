@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	// attempts is how many times a folder is read if the errors are transient. If a server throttles in the middle
-	// of a listing, throttledAttempts applies. Longer waits are up to the caller.
+	// attempts is the maximum number of times to try reading a folder when errors are transient. throttledAttempts is
+	// used instead if the server starts throttling partway through a listing. Longer waits are up to the caller.
 	attempts          = 3
 	throttledAttempts = 8
 	retryDelay        = 200 * time.Millisecond
 	maxRetryAfter     = 30 * time.Second
-	// quietTime is how long a listing pauses before it retries and accepts a 403 as final. Rate limits usually count
-	// requests per second.
+	// quietTime is how long a listing pauses before retrying a request that got a 403, to rule out rate limiting. Rate
+	// limits are usually measured per second.
 	quietTime = time.Second
 )
 
-// read reads a folder with no other read running, and keeps the entries for which keep returns true. It retries
-// transient errors, and keeps retrying a busy server for as long as prefetching may be the cause.
+// read waits for any prefetches to finish and then reads a folder, keeping the entries for which keep returns true. It
+// retries transient errors, and keeps retrying a busy server for as long as prefetching may be the cause.
 func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
 	w.ahead.wait()
 	var (
@@ -84,8 +84,8 @@ func (w *walker) readInTurn(ctx context.Context, dir string, keep func(item) boo
 	}
 }
 
-// quietTime returns how long to pause after a 403. The pauses for folders that really are forbidden cost at most the
-// time that prefetching saved.
+// quietTime returns how long to pause after a 403. Unless the server is known to use 403 for rate limiting, the pause
+// is capped at the time saved by prefetching, so that folders that really are forbidden do not slow down the listing.
 func (w *walker) quietTime() time.Duration {
 	if w.forbidsBursts {
 		return quietTime

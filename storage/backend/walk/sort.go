@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// sortMemory is how many bytes of entries one listing keeps in memory. Regardless of that
-	// limit, each open folder may keep minSortMemory bytes.
+	// sortMemory is the memory limit in bytes for a listing's buffered entries. Each open folder may use minSortMemory
+	// bytes even if that limit is exceeded.
 	sortMemory    = 4 << 20
 	minSortMemory = 256 << 10
 	// itemOverhead is an item's size in memory, excluding its strings.
@@ -37,7 +37,8 @@ func (i *item) isSubfolder() bool { return i.Dir && !i.Unsafe }
 
 func byPath(a, b *item) int { return strings.Compare(a.Path, b.Path) }
 
-// spareItems recycles the items of closed sorters. Items are large, and a listing needs one per file.
+// spareItems is a pool of items from closed sorters. Items are worth reusing because they are large and a listing needs
+// one per file.
 var spareItems = sync.Pool{New: func() any { return new(item) }}
 
 // sorter sorts items by path. Items beyond its memory limit go to a temporary file in sorted runs.
@@ -46,7 +47,7 @@ type sorter struct {
 	limit, held int
 	items       []*item
 	file        *os.File
-	// end is the size of file.
+	// end is the size of the temporary file in bytes.
 	end  int64
 	runs []span
 }

@@ -8,13 +8,14 @@ import (
 	"godwit/storage/backend"
 )
 
-// firstDisputed is the first character that sorts differently in UTF-8 and UTF-16. In UTF-16, characters above U+FFFF
-// sort before it.
+// firstDisputed is the lowest code point whose sort order differs between UTF-8 and UTF-16. In UTF-16, characters above
+// U+FFFF sort before it.
 const firstDisputed = '\uE000'
 
-// FromUTF16 returns the keys in byte order, for a server that may sort by UTF-16 code units. Keys that share a prefix
-// up to their first character at or above firstDisputed are adjacent in both orders, so only one such group at a time
-// is buffered and sorted. All keys are always requested, because the server would skip the wrong ones.
+// FromUTF16 returns the keys in byte order, for servers that may sort by UTF-16 code units. The two orders differ only
+// within groups of keys that share a prefix followed by a character at or above firstDisputed, so only one such group
+// at a time is buffered and sorted. The listing always starts from the beginning, because the server would skip the
+// wrong keys if given a start key.
 func (k Keys) FromUTF16() Keys {
 	return func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {
@@ -35,7 +36,7 @@ func (k Keys) FromUTF16() Keys {
 type keyGroup struct {
 	yield  func(backend.Info, error) bool
 	prefix string
-	// held is nil between groups.
+	// held buffers the current group of keys. It is nil between groups.
 	held *sorter
 }
 

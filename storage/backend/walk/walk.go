@@ -21,8 +21,8 @@ import (
 const (
 	// maxDepth is the maximum folder depth that is read.
 	maxDepth = 512
-	// maxDeepFailures limits how many folders below deepLevel may be unreadable. This detects infinite trees, where
-	// every branch eventually fails at maxDepth or at the path length limit.
+	// maxDeepFailures limits the number of unreadable folders nested deeper than deepLevel. The limit detects infinite
+	// trees, in which every branch eventually fails at maxDepth or at the path length limit.
 	maxDeepFailures = 100
 	deepLevel       = 30
 )
@@ -46,7 +46,7 @@ type Tree struct {
 	// on other goroutines, and some may be read twice. The host limiter may delay calls. Calls never wait for the
 	// listing's consumer, and never outlive the listing.
 	Concurrency int
-	// Limit, if not nil, returns how many concurrent calls are currently worthwhile. One call is always allowed.
+	// Limit, if not nil, returns the current limit on concurrent ReadDir calls. At least one call is always allowed.
 	Limit func() int
 }
 
@@ -71,9 +71,9 @@ type walker struct {
 	stopped bool
 	// open holds the folders on the path from the listed folder to the current folder.
 	open []*folder
-	// deepFailures counts the unreadable folders below deepLevel.
+	// deepFailures counts the unreadable folders nested deeper than deepLevel.
 	deepFailures int
-	// forbidsBursts is set once a 403 has turned out to be temporary.
+	// forbidsBursts is set once the server has been seen to use 403 responses for rate limiting.
 	forbidsBursts bool
 	ahead         *ahead
 	// skipping serializes calls to opts.Skip.
@@ -138,8 +138,8 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 				return err
 			}
 		case w.mayFollow(entry):
-			// If a server does not resolve symlinks, a loop through several of them ends only when the server hits its
-			// symlink limit, so count unfollowed symlinks as failures.
+			// This symlink could not be followed. Count it as a failure, because if the server does not resolve paths,
+			// reaching its symlink limit is the only sign of a loop that involves several symlinks.
 			if err := w.countFailure(); err != nil {
 				return err
 			}
@@ -216,8 +216,8 @@ func (w *walker) capacity() int {
 	return max(capacity, minSortMemory)
 }
 
-// readOnce fills f with the entries for which keep returns true. It calls before for each entry, and stops if it
-// returns an error. It may run on any goroutine.
+// readOnce fills f with the entries for which keep returns true. It calls the before function ahead of each entry, and
+// stops if that returns an error. It may run on any goroutine.
 func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, before func() error) error {
 	add := func(entry item) error {
 		if !keep(entry) {

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// answer holds the parts of a response that are validated: everything but the body.
+// answer holds the parts of an HTTP response that are needed to validate it, which is everything except the body.
 type answer struct {
 	status int
 	header http.Header
@@ -70,8 +70,8 @@ func rangeOf(a *answer) (*contentRange, *errcode.Error) {
 	case a.length >= 0 && a.length != cr.length():
 		return nil, badRange("Content-Length does not match Content-Range")
 	case a.length < 0 && (a.status != http.StatusPartialContent || encodingOf(a.header) != ""):
-		// The body may be the whole content, or may have been encoded in transit so that the range
-		// refers to different bytes.
+		// The range can't be trusted without a length: the body may be the whole file, or it may have been compressed
+		// in transit so that the offsets no longer apply.
 		return nil, badRange("response has no length")
 	}
 	return &cr, nil
@@ -124,7 +124,7 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 	case req.Length >= 0 && cr.length() > req.Length:
 		return nil, badRange(fmt.Sprintf("response has %d bytes, expected %d", cr.length(), req.Length))
 	case cr.Total < 0 && req.Size < 0:
-		// Without the total size, it is unknown whether more bytes follow this range.
+		// Reject the range if the file size is unknown, because we could not tell whether more bytes follow it.
 		return nil, badRange("response does not include the file size")
 	}
 	r.Offset = cr.First
@@ -137,9 +137,9 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 	return r, nil
 }
 
-// checkTotal compares the expected size with the total of a Content-Range, or with the end of the
-// range if the total is unknown. A different size with the same strong entity tag is a server
-// error, not a change.
+// checkTotal compares the expected file size with the total size in a Content-Range, or with the end of the range if
+// the total is unknown. If the size differs but the strong ETag is the same, that is reported as a server error rather
+// than as a changed file.
 func checkTotal(req *backend.Request, cr contentRange) *errcode.Error {
 	total := max(cr.Total, cr.Last+1)
 	if req.Size < 0 || total == req.Size || (cr.Total < 0 && total < req.Size) {

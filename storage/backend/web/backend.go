@@ -59,9 +59,9 @@ func (c *Client) Discard(ctx context.Context, u *upload.Upload, session string) 
 	return c.guard.Discard(ctx, u, session, c.uploads.Discard)
 }
 
-// statFile is [Client.Stat] without the guard. It tries HEAD first, because some links are valid for only one GET. If
-// the server rejects HEAD, as it does for a presigned URL, or reports no size, statFile sends GET and discards the
-// body.
+// statFile implements [Client.Stat] without the access check. It tries HEAD first, because some URLs are valid for only
+// a single GET. If the server reports no size or rejects HEAD, as it does for presigned URLs, statFile sends a GET and
+// discards the body.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	info, err := backend.StatByHead(hostgate.BeforeGET(ctx), c.openFile, at)
 	if e, ok := errors.AsType[*errcode.Error](err); (err == nil && (info.Size > 0 || info.Decoded)) || (ok && e.Status == 0) {

@@ -49,7 +49,8 @@ func linkedChecksum(h http.Header) content.Checksum {
 // digests maps algorithm names to digests.
 type digests map[string][]byte
 
-// addOfMessage adds the digests that cover only the message body, which may be a range of the file.
+// addOfMessage adds the digests from headers that describe only the response body, which may be just a range of the
+// file.
 func (d digests) addOfMessage(h http.Header) {
 	d.addList(h["Digest"])
 	d.addList(h["Content-Digest"])

@@ -27,7 +27,8 @@ import (
 
 // Client is the HTTP backend. It is safe for concurrent use.
 type Client struct {
-	// OneLogin treats a password that the server rejects for one folder as rejected for all folders on that server.
+	// OneLogin indicates that the server uses the same login for all folders, so a password rejected for one folder is
+	// not tried for others.
 	OneLogin bool
 	// FTP opens redirects to ftp:// and ftps:// URLs. If it is nil, such redirects are rejected.
 	FTP backend.Backend
@@ -102,7 +103,8 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	return c.decode(ctx, req, first, r)
 }
 
-// begin validates a request and returns its first hop. Only GET supports ranges (RFC 9110, section 14.2).
+// begin validates a request and returns the first hop of its redirect chain. Only GET supports ranges (RFC 9110,
+// section 14.2).
 func begin(req *backend.Request) (hop, *errcode.Error) {
 	u, e := network.ParseURL(req.URL)
 	if e != nil {
@@ -157,7 +159,8 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 		if !network.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
 			r, e := c.accept(req, &h, x, resourceOf(h.requested, h.url))
 			if e != nil && errcode.IsMissing(e) && x.Resent() && h.method == http.MethodGet {
-				// The first request may have consumed a file that the server delivers only once.
+				// The request was resent after a lost connection. If the server delivers each file only once, the first
+				// attempt may have consumed it, so report the lost connection rather than a missing file.
 				e = network.OpenError(errcode.Errorf(errcode.Reset, "connection lost, and the file was not found on retry"), h.url)
 			}
 			return c.orEarlierMirror(ctx, req, h, r, e)
@@ -183,8 +186,8 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 	}
 }
 
-// send sends a hop's request, and retries a read that may have been rejected because of throttling. The error is not
-// necessarily an *errcode.Error.
+// send sends the request for a single hop in a redirect chain, and retries read requests that may have been throttled.
+// The error is not necessarily an *errcode.Error.
 func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (x *network.Exchange, err error) {
 	if !readsOneFile(h.method, req.Headers) {
 		return c.sendWithLogin(ctx, req, h)
@@ -348,8 +351,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	}
 	config := *c.config
 	if !r.Ranges || !r.Validator.Strong() {
-		// Be more tolerant of a slow response, because the download could not be resumed if the
-		// response were aborted.
+		// This download cannot be resumed, so be more tolerant of a slow response before aborting it.
 		config.StallTimeout = max(config.StallTimeout, c.responseTimeout(req))
 		config.MinRate = -1
 	} else {

@@ -31,8 +31,8 @@ func (f *fingerprint) Write(p []byte) (int, error) {
 	return f.hash.Write(p)
 }
 
-// confirmingBody is a response body that is terminated by closing the TLS connection. A missing close_notify alert can
-// mean that the server crashed or that it never sends one, so the request is repeated to find out which.
+// confirmingBody is a response body whose end is signaled only by closing the TLS connection. If the close_notify alert
+// is missing, the server may have crashed or may simply never send one, so the request is repeated to find out which.
 type confirmingBody struct {
 	network.OpenEnded
 	content fingerprint
@@ -129,8 +129,8 @@ func (c *Client) compareWithRepetition(ctx context.Context, req backend.Request,
 	if second.size < content.size && bytes.HasPrefix(content.head, second.head) {
 		return endIsCut // the server truncates responses
 	}
-	// The content differs between requests. If this response is properly terminated, the first one should have been
-	// too, so it was truncated.
+	// The content changes between requests, so it can't be compared. But if the server terminates this second response
+	// properly, it would have done the same for the first, which must therefore have been truncated.
 	body, isOpenEnded := r.Body.(network.OpenEnded)
 	if !isOpenEnded {
 		return endIsCut

@@ -78,8 +78,9 @@ func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *
 	return r, nil
 }
 
-// isStoredCompressed reports whether the file is stored compressed on the server, as map tiles are, by comparing the
-// response size with the file size. Decompressing such a file would make a mirror differ from the listing on every run.
+// isStoredCompressed reports whether the file is stored compressed on the server, as map tiles often are, by comparing
+// the response size with the known file size. Such a file must not be decompressed, or the local copy would differ from
+// the server's listing on every sync.
 func isStoredCompressed(req *backend.Request, r *backend.Response) bool {
 	// Apache's index pages round sizes, but its ETags start with the exact size.
 	isTagged := req.Listed && strings.HasPrefix(r.Validator.ETag, fmt.Sprintf(`"%x-`, r.Size))
@@ -93,9 +94,9 @@ func hasSizeInNginxTag(r *backend.Response) bool {
 	return r.Size > 0 && strings.HasPrefix(tag, `"`) && strings.HasSuffix(tag, fmt.Sprintf(`-%x"`, r.Size))
 }
 
-// isOwnTag reports whether an nginx ETag is known to belong to the requested file rather than its .gz sibling. With
-// "gzip_static always", nginx serves a.css.gz and its ETag for a.css, and a mirror would store compressed bytes under
-// the plain name.
+// isOwnTag reports whether an nginx ETag is known to belong to the requested file rather than to its .gz sibling. With
+// "gzip_static always", nginx answers a request for a.css with the content and ETag of a.css.gz, and we must not store
+// those compressed bytes as a.css.
 func (c *Client) isOwnTag(ctx context.Context, req *backend.Request, tag string) bool {
 	file, query, hasQuery := strings.Cut(req.URL, "?")
 	archive := backend.Request{
@@ -118,11 +119,13 @@ func (c *Client) isOwnTag(ctx context.Context, req *backend.Request, tag string)
 	return r.Validator.ETag != tag
 }
 
-// maxMeasured is the largest size in bytes that measure checks, because it buffers the body in memory.
+// maxMeasured is the size in bytes of the largest response that measure checks. The limit is needed because the body is
+// buffered in memory.
 const maxMeasured = 1 << 20
 
-// measure sets the size of a response without Content-Length to expected, if the body turns out to have that size. Go's
-// file server omits the length when it sends a Content-Encoding. The whole body remains readable afterwards.
+// measure checks whether a response without Content-Length has the expected size, by reading its body into memory, and
+// if so sets the size in r. This is needed because Go's file server omits the length when it sends a Content-Encoding.
+// The whole body remains readable afterwards.
 func measure(r *backend.Response, expected int64) error {
 	if r.Size >= 0 || expected <= 0 || expected > maxMeasured {
 		return nil

@@ -6,7 +6,8 @@ import (
 )
 
 const (
-	// heldTolerance is the timeout multiplier for a URL whose response was recently aborted as too slow.
+	// heldTolerance is the factor by which timeouts are extended for a URL whose response was recently aborted for
+	// being too slow.
 	heldTolerance = 5
 	// heldMemory is how long heldTolerance applies to a URL. maxHeld limits the number of URLs tracked.
 	heldMemory = 15 * time.Minute

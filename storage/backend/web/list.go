@@ -15,10 +15,11 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// acceptIndex prefers Caddy's JSON index format, which has exact sizes and times.
+// acceptIndex is an Accept header that prefers Caddy's JSON directory index, which has exact sizes and times.
 var acceptIndex = place.Header{Name: "Accept", Value: "application/json, text/html;q=0.9, */*;q=0.1"}
 
-// listFolder is [Client.List] without the guard. It reads the index pages that servers generate for folders.
+// listFolder implements [Client.List] once the call has been authorized. It parses the index pages that servers
+// generate for folders.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {
@@ -63,8 +64,8 @@ func ListError(err error) *errcode.Error {
 func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, anyTitle bool, add func(backend.Info) error) error {
 	ambiguous := &ambiguousEntries{add: add}
 	err := c.ReadPages(ctx, req, func(page ListResponse) (string, error) {
-		// Accept a redirect only if its path ends in the same folders, as the path on a mirror does.
-		// Any other redirect does not lead to this folder's index.
+		// Accept a redirect only if the new path ends with the requested folder's path, as it would on a mirror. Any
+		// other redirect leads to a page that is not this folder's index.
 		if !strings.HasSuffix(page.Folder.Path, "/"+dir) {
 			return "", errcode.Errorf(errcode.ListFailed, "server redirected to %s, which is not this folder's index", page.Redacted.ActualURL)
 		}

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// loginFor returns the login that replaces the user's Authorization header: the login from a
-// redirect, or the login that the user has stored for a different host.
+// loginFor returns the credentials to send in place of the user's Authorization header. They come from the redirect URL
+// or, after a redirect to another host, from the user's stored logins for that host.
 func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
 	name, password, ok = strings.Cut(h.login, ":")
 	if c.config.Login == nil || password != "" || (!ok && h.trusted) {
@@ -25,8 +25,8 @@ func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
 	return name, password, ok
 }
 
-// followOnce is like follow, but does not resend a password that the hop's server recently rejected. The login attempt
-// lasts until the end of the redirect chain, because a server may redirect before checking the password.
+// followOnce is like follow, but does not resend a password that the server recently rejected. The entire redirect
+// chain counts as one login attempt, because a server may redirect before checking the password.
 func (c *Client) followOnce(ctx context.Context, req *backend.Request, h hop) (*backend.Response, *errcode.Error) {
 	// A login server may redirect back to the original server. Starting a second attempt for that origin would deadlock
 	// waiting for the first.
@@ -58,9 +58,9 @@ func (c *Client) followOnce(ctx context.Context, req *backend.Request, h hop) (*
 	return r, e
 }
 
-// explainLogin extends an authentication error with the server that rejected the request and the credentials it
-// received, unless those were the user's own. Without this, the user would check a correct password that was never sent
-// to this server.
+// explainLogin adds to an authentication error which server rejected the request and which credentials it was sent, if
+// any. Without this, a user might suspect a correct password that was never sent to that server, as happens after a
+// redirect. The error is unchanged if the server got the credentials that the user supplied with the request.
 func (c *Client) explainLogin(h *hop, e *errcode.Error) {
 	_, password, sent := c.loginFor(h)
 	forbidden := sent && e.Status == http.StatusForbidden

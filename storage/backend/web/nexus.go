@@ -11,8 +11,9 @@ import (
 	"godwit/storage/backend/web/autoindex"
 )
 
-// openInNexus opens a file given its URL in a Sonatype Nexus index, where Nexus does not serve files. It first tries
-// usual, the download URL that works for most files, and then looks the file up in the index.
+// openInNexus opens a file that appears in a Sonatype Nexus index. Nexus does not serve files under the index URL, so
+// openInNexus first tries the usual download URL, which works for most files, and then looks for the file's link in the
+// index.
 func (c *Client) openInNexus(ctx context.Context, req backend.Request, shown *url.URL, usual string) (*backend.Response, error) {
 	req.Home = cmp.Or(req.Home, req.URL)
 	direct := req

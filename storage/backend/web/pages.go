@@ -21,7 +21,8 @@ type ListResponse struct {
 	*backend.Response
 	// Number is 1 for the first page.
 	Number int
-	// URL is this page's URL, and Folder is the first page's URL. Both are taken after redirects and have no query.
+	// URL is this page's URL, and Folder is the first page's URL. Both are the final URLs after redirects, with the
+	// query removed.
 	URL, Folder *url.URL
 }
 
@@ -62,7 +63,7 @@ func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(L
 	return errcode.Errorf(errcode.ListFailed, "folder listing has more than %d pages", maxPages)
 }
 
-// consume passes the page to read, closes it, and returns the link to the next page.
+// consume calls read on the page, closes the response body, and returns the link to the next page.
 func (r *ListResponse) consume(read func(ListResponse) (string, error)) (next string, err error) {
 	defer r.Body.Close()
 	if r.URL, err = url.Parse(r.Redacted.ActualURL); err != nil {
@@ -74,8 +75,8 @@ func (r *ListResponse) consume(read func(ListResponse) (string, error)) (next st
 	return cmp.Or(r.NextLink, next), err
 }
 
-// PageError returns the error for a failed listing page request. A permanent error after the first page loses its HTTP
-// status, because it does not mean that the folder is missing or forbidden.
+// PageError returns the error for a failed request for a listing page. For pages after the first, it clears the HTTP
+// status of a permanent error, because the status does not mean that the folder is missing or forbidden.
 func PageError(number int, e *errcode.Error) *errcode.Error {
 	if number == 1 || e.Code.Retryable() {
 		return e

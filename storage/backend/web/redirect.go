@@ -17,16 +17,16 @@ import (
 
 // hop is one request in a redirect chain.
 type hop struct {
-	// requested is the URL of the first hop, and redirects the number of hops before this one.
+	// requested is the original URL of the redirect chain, and redirects is the number of redirects followed so far.
 	url, requested *url.URL
 	redirects      int
 	method         string
 	// body, if not nil, returns the request body of size bytes.
 	body func() (io.ReadCloser, error)
 	size int64
-	// trusted is set if the user's credentials may be sent, which requires that every hop so far was on the origin they
-	// were given for. Once false it stays false, because a redirect back to that origin may be controlled by another
-	// origin.
+	// trusted is set if the user's credentials may be sent, that is, if the redirect chain has never left the origin
+	// they are meant for. Once false it stays false, because another origin could otherwise redirect back to a URL of
+	// its choice.
 	trusted bool
 	// unprotected allows a redirect from https to http.
 	unprotected bool
@@ -40,7 +40,7 @@ type hop struct {
 	attempted []string
 	// cookies is the redirect chain's cookie jar.
 	cookies *cookies.Jar
-	// linked is the target's checksum, if a redirect provided one.
+	// linked is the checksum of the requested file, if a redirect response provided one.
 	linked content.Checksum
 	// observe, if not nil, is called for each response.
 	observe func(from *url.URL, status int, header http.Header)
@@ -57,8 +57,8 @@ func (h hop) userHeaders(req *backend.Request) []place.Header {
 	return slices.DeleteFunc(slices.Clone(req.Headers), place.Header.StaysWithServer)
 }
 
-// leadsOn reports whether a 3xx response other than the usual redirects has a Location to follow, as 300 may (RFC 9110,
-// section 15.4.1).
+// leadsOn reports whether a 3xx response that is not one of the usual redirects, such as status 300, has a Location
+// header that should be followed (RFC 9110, section 15.4.1).
 func leadsOn(status int, h http.Header) bool {
 	return status/100 == 3 && status != http.StatusNotModified && status != http.StatusUseProxy && h.Get("Location") != ""
 }

@@ -25,8 +25,8 @@ func resourceOf(requested, final *url.URL) string {
 	return resource
 }
 
-// orEarlierMirror normally returns r and e, the result of a redirect chain. If the chain ended at a different mirror
-// than before, it tries to get the range from the earlier mirror instead.
+// orEarlierMirror returns r and e unchanged, unless e indicates that a redirect led to a different mirror than the one
+// the download started on. In that case it tries to fetch the range from the original mirror.
 func (c *Client) orEarlierMirror(ctx context.Context, req *backend.Request, last hop, r *backend.Response, e *errcode.Error) (*backend.Response, *errcode.Error) {
 	if e != nil && e.Code == errcode.OtherCopy {
 		if earlier := c.openEarlierMirror(ctx, req, last); earlier != nil {

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// maxAmbiguous limits the bytes of ambiguous entries buffered per folder, counting an extra entryOverhead bytes for
-	// each. Further entries are treated as files.
+	// maxAmbiguous limits the memory used to buffer a folder's entries that could be either files or subfolders. Each
+	// entry counts an extra entryOverhead bytes. Entries beyond the limit are treated as files.
 	maxAmbiguous  = 8 << 20
 	entryOverhead = 256
-	// maxFilesProbed is the number of entries to probe without finding a folder before assuming that there are no
-	// subfolders.
+	// maxFilesProbed limits probing for subfolders. If this many entries are probed without finding one, the rest are
+	// assumed to be files.
 	maxFilesProbed = 100
 )
 
@@ -39,8 +39,8 @@ func (a *ambiguousEntries) hold(entry backend.Info) error {
 	return nil
 }
 
-// resolve probes which buffered entries are folders and passes them all to add. To save requests, once an entry turns
-// out to be a file, other entries with the same extension are assumed to be files.
+// resolve probes the server to determine which buffered entries are folders, and then calls add for every entry. To
+// save requests, once an entry turns out to be a file, other entries with the same extension are assumed to be files.
 func (a *ambiguousEntries) resolve(isFolder func(name string) (bool, error)) error {
 	fileExtensions := map[string]bool{}
 	hasFolders := false
@@ -80,8 +80,8 @@ func (c *Client) redirectsToFolder(ctx context.Context, index backend.Request, n
 		_ = r.Body.Close() // the body is empty
 		return isFolder, nil
 	}
-	// Fail on a temporary error, because a folder mistaken for a file would appear to have lost its contents. Status
-	// 500 is exempt, so that one file that the server cannot send does not fail the listing.
+	// Fail on a temporary error, because mistaking a folder for a file would make its contents appear deleted. Ignore
+	// status 500, so that a single broken file does not fail the whole listing.
 	if e := backend.AsError(err); !isFolder && (ctx.Err() != nil || (e.Code.Retryable() && e.Status != http.StatusInternalServerError)) {
 		return false, err
 	}

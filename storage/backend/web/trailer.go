@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// trailerAlgorithms are all computed when a digest is sent in a trailer, because the Trailer header announces only the
-// field name, not the algorithm.
+// trailerAlgorithms lists the digests to compute when a response announces a digest trailer. All of them are needed,
+// because the Trailer header names only the field, not the algorithm.
 var trailerAlgorithms = []string{"sha256", "sha512", "sha1", "md5", "crc32c"}
 
 // trailedBody is a response body that is verified against the digests in its trailer. On a mismatch, the last Read

@@ -10,9 +10,10 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// A listing uses one connection per timePerConnection of its fastest subfolder read, but at least fewConnections. A
-// low-latency server gains little from more, and a small one, such as Python's, stalls for a second whenever more than
-// five connections are waiting to be accepted.
+// These constants scale a listing's concurrency with the server's latency. It uses one connection for each
+// timePerConnection that its fastest subfolder request took, but at least fewConnections. More connections do little
+// for a low-latency server, and a simple server such as Python's stalls for a second whenever more than five are
+// waiting to be accepted.
 const (
 	fewConnections    = 4
 	timePerConnection = time.Millisecond

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// validatorOf returns the validator of a response received at now. If the response has no Date header, now is used
-// instead (RFC 9110, section 6.6.1).
+// validatorOf returns the cache validator of a response. If the response has no Date header, the time of receipt, now,
+// is used instead (RFC 9110, section 6.6.1).
 func validatorOf(h http.Header, now time.Time) content.Validator {
 	v := content.Validator{
 		ETag:         h.Get("Etag"),

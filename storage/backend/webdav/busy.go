@@ -20,8 +20,8 @@ const (
 )
 
 // repeatIfBusy calls step, retrying with exponential backoff while the server responds with 429, which means that the
-// request was not executed. An upload takes several requests, and would rarely get all of them past a rate limit if it
-// started over after each 429. Responses with Retry-After are left to the caller, which pauses all jobs.
+// request was not executed. An upload takes several requests, so it would rarely finish under a rate limit if every 429
+// restarted it. Responses with Retry-After are left to the caller, which pauses all jobs.
 func repeatIfBusy(ctx context.Context, step func() error) error {
 	return retry.Do(ctx, retry.Policy{Retries: maxRepeats, Retryable: isBusy, Backoff: busyPause}, step)
 }

@@ -41,7 +41,7 @@ var (
 	_ backend.FolderRemover = (*Client)(nil)
 )
 
-// New returns a Client that connects to servers using the given routes.
+// New returns a Client that connects to servers using the given network routes.
 func New(routes *network.Routes) *Client {
 	c := &Client{web: web.New(routes), sender: httpupload.NewSender(routes), known: &knownFolders{}}
 	c.web.OneLogin = true
@@ -82,7 +82,7 @@ func httpURL(url string) string {
 	return place.BelowURL(scheme.Over+"://"+host+"/", place.DecodeEscapes(path))
 }
 
-// statFile is Stat without the guard. It sends HEAD, which returns the same validator as GET.
+// statFile implements Stat once the call has been authorized. It sends HEAD, which returns the same validator as GET.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (info backend.Info, err error) {
 	err = repeatIfBusy(ctx, func() error {
 		info, err = c.statOnce(ctx, at)
@@ -112,7 +112,7 @@ func (c *Client) statOnce(ctx context.Context, at backend.Location) (backend.Inf
 	return info, nil
 }
 
-// openFile is Open without the guard.
+// openFile implements Open once the call has been authorized.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	at := req.Location()
 	home := cmp.Or(req.Home, req.URL)
@@ -163,13 +163,13 @@ func (c *Client) RemoveVersion(ctx context.Context, at backend.Location, etag st
 	})
 }
 
-// removeAnyVersion is Remove without the guard.
+// removeAnyVersion implements Remove once the call has been authorized.
 func (c *Client) removeAnyVersion(ctx context.Context, at backend.Location) error {
 	return c.removeFile(ctx, at, "")
 }
 
-// removeFile is RemoveVersion without the guard. It checks the type first, because DELETE on a folder removes
-// everything in it.
+// removeFile implements RemoveVersion once the call has been authorized. It first checks that the target is a file,
+// because DELETE on a folder is recursive.
 func (c *Client) removeFile(ctx context.Context, at backend.Location, etag string) error {
 	info, e := c.describe(ctx, at)
 	switch {
@@ -188,7 +188,8 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location, etag strin
 		if e.Status != http.StatusPreconditionFailed {
 			return e
 		}
-		// A weak tag never matches, and some servers fail every condition.
+		// If-Match always fails for a weak ETag, and some servers reject every conditional request, so compare the ETag
+		// here.
 		now, err := c.statFile(ctx, at)
 		switch {
 		case errcode.IsMissing(err):
@@ -230,7 +231,7 @@ func (c *Client) change(ctx context.Context, at backend.Location, m httpupload.M
 	return c.sender.Deliver(ctx, &upload.Upload{URL: m.URL, Headers: at.Headers, Network: at.Network}, m)
 }
 
-// refused returns the failure for a response that rejects an action.
+// refused converts an error response to a failure whose message names the attempted action.
 func refused(r *httpupload.Reply, action string) *upload.Failure {
 	f := r.Refused()
 	if r.Status == http.StatusLocked { // possibly by an interrupted request that the server hasn't timed out yet
@@ -244,7 +245,7 @@ func isMissing(e *errcode.Error) bool {
 	return e != nil && (e.Status == http.StatusNotFound || e.Status == http.StatusGone)
 }
 
-// createFolders is CreateFolders without the guard.
+// createFolders implements CreateFolders once the call has been authorized.
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	return c.connTo(ctx, at).makeFolder(at.URL())
 }

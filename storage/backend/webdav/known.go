@@ -18,8 +18,8 @@ const (
 	maxKnownFolders = 4096
 )
 
-// knownFolders caches the folders that uploads recently found or created, so that files in the same folder share those
-// requests. The zero value is ready to use, and it is safe for concurrent use.
+// knownFolders caches the folders that uploads recently found or created, so that uploads to the same folder need not
+// repeat those requests. The zero value is ready to use, and it is safe for concurrent use.
 type knownFolders struct {
 	mu      sync.Mutex
 	folders map[folderKey]*knownFolder

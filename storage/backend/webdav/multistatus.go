@@ -26,7 +26,7 @@ const maxElement = 1 << 20
 // resource is a response element of a multistatus (RFC 4918, section 14.24).
 type resource struct {
 	Hrefs []string `xml:"DAV: href"`
-	// Status replaces the properties if the server cannot provide them.
+	// Status is sent instead of the properties if the server cannot provide them.
 	Status    string `xml:"DAV: status"`
 	Propstats []struct {
 		Status string `xml:"DAV: status"`
@@ -42,8 +42,8 @@ type resource struct {
 	} `xml:"DAV: propstat"`
 }
 
-// ignoresETag reports whether the server neither sent the requested ETag nor reported it as missing. This distinguishes
-// nginx's WebDAV module from a server behind an nginx proxy.
+// ignoresETag reports whether the server neither sent the requested ETag property nor reported it as missing. nginx's
+// own WebDAV module behaves this way, which tells it apart from another server behind an nginx proxy.
 func (r *resource) ignoresETag() bool { return len(r.Propstats) == 1 && r.Propstats[0].Prop.ETag == "" }
 
 // visitor is called for each resource in a multistatus response. It reports whether the resource is a listing entry;
@@ -168,8 +168,8 @@ func (r *resource) info() (backend.Info, *errcode.Error) {
 	return info, nil
 }
 
-// hasFileID reports whether the resource has the property with which Nextcloud and ownCloud identify a
-// file for its shares and versions.
+// hasFileID reports whether the resource has the file ID property, which Nextcloud and ownCloud use to track a file's
+// shares and versions.
 func (r *resource) hasFileID() bool {
 	for _, p := range r.Propstats {
 		if statusOf(p.Status)/100 == 2 && strings.TrimSpace(p.Prop.FileID) != "" {
@@ -179,7 +179,7 @@ func (r *resource) hasFileID() bool {
 	return false
 }
 
-// statusOf returns the code of a status line, 200 if there is no line, and 0 for an invalid line.
+// statusOf returns the status code in an HTTP status line. It returns 200 if the line is empty and 0 if it is invalid.
 func statusOf(line string) int {
 	fields := strings.Fields(line)
 	if len(fields) == 0 {

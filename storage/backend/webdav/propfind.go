@@ -27,8 +27,9 @@ const (
 	describedProperties = propfindStart + `<O:fileid xmlns:O="http://owncloud.org/ns"/>` + propfindEnd
 )
 
-// propfind calls each for every resource that the server reports, across all pages, along with the decoded request path
-// after redirects. home is a URL on the origin that the location's credentials belong to.
+// propfind sends a PROPFIND request, following any pagination, and calls each for every resource in the response. It
+// also passes the request's decoded path after redirects. The location's credentials are sent only to the origin of the
+// URL home.
 func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) (isEntry bool, err error)) error {
 	req := at.Request()
 	req.URL = httpURL(at.URL())
@@ -82,8 +83,8 @@ func (c *Client) describe(ctx context.Context, at backend.Location) (backend.Inf
 	return c.describeFor(ctx, at, at.URL())
 }
 
-// describeFor is like describe, but the location's credentials were given for the origin of the URL
-// home.
+// describeFor is like describe, but takes an extra URL, home, whose origin is the one that the location's credentials
+// are valid for.
 func (c *Client) describeFor(ctx context.Context, at backend.Location, home string) (backend.Info, *errcode.Error) {
 	r, e := c.find(ctx, at, home)
 	if e != nil {
@@ -105,7 +106,8 @@ func (c *Client) find(ctx context.Context, at backend.Location, home string) (*r
 	return first, nil
 }
 
-// listFolder is List without the guard. It sends one request per folder, because most servers reject "Depth: infinity".
+// listFolder implements List once the call has been authorized. It sends one request per folder, because most servers
+// reject "Depth: infinity".
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// renameFile is Rename without the guard. It first checks that the target does not exist, because some servers ignore
-// the Overwrite header.
+// renameFile implements Rename once the call has been authorized. It first checks that the target does not exist,
+// because some servers ignore the Overwrite header.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
 	conn := c.connTo(ctx, to)
 	there, err := conn.Lookup(to.URL())

@@ -20,9 +20,9 @@ const probeName = ".godwit-probe-listed"
 // probeRetries is how many times removing the probe folder is retried if the server is busy.
 const probeRetries = 6
 
-// removeFolder is RemoveFolder without the guard. DELETE removes a folder recursively, so a listing must first prove
-// that the folder is empty. An empty listing is not enough, because nginx omits dotfiles. So removeFolder creates a
-// probe whose name starts with a dot, and checks that the listing contains the probe and nothing else.
+// removeFolder implements RemoveFolder once the call has been authorized. DELETE is recursive, so it must first verify
+// that the folder is empty. An empty listing is not enough, because nginx omits dotfiles. removeFolder therefore
+// creates a probe folder whose name starts with a dot, and checks that the listing contains the probe and nothing else.
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/") + "/")
 	probe := at

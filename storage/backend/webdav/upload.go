@@ -20,12 +20,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxHopefulPut is the maximum size of a file that is uploaded optimistically, relying on another upload's cached
-// folder lookup. A rejected PUT may waste sending the whole content.
+// maxHopefulPut is the size of the largest file that is uploaded on the assumption that its folder still exists, based
+// on a cached lookup. If the assumption is wrong, the whole file may be sent for nothing.
 const maxHopefulPut = 1 << 20
 
-// A file that is missing after its PUT is looked up maxLooks more times. The pause before each lookup
-// starts at firstLookPause and doubles.
+// If a file is not visible right after its PUT, the lookup is retried up to maxLooks times, with exponential backoff
+// starting at firstLookPause.
 const (
 	maxLooks       = 5
 	firstLookPause = 100 * time.Millisecond
@@ -44,8 +44,8 @@ type uploadConn struct {
 	stored string
 	// isOwnCloud is set once a lookup has shown that the server is Nextcloud or ownCloud.
 	isOwnCloud bool
-	// hopeful allows relying on other uploads' cached folder lookups. assumed lists the folders that were assumed to
-	// exist that way.
+	// hopeful allows the upload to trust cached folder lookups made by other uploads. assumed lists the folders that it
+	// assumed to exist as a result.
 	hopeful bool
 	assumed []folderKey
 }
@@ -60,8 +60,8 @@ func (c *uploadConn) Traits() fileserver.Traits {
 	return fileserver.Traits{Resume: fileserver.ResumeNever, Overwrites: true, ReadUnsized: true}
 }
 
-// locate returns a location with the credentials and settings of the upload. The upload's URL may
-// point to a different server by now; the credentials for that server are not sent to the earlier one.
+// locate returns a location for url with the upload's settings. It includes the upload's credentials only if url has
+// the same origin, because the upload's URL may have been changed to a different server.
 func (c *uploadConn) locate(url string) backend.Location {
 	at := backend.Location{End: place.End{Place: place.Of(url), Network: c.upload.Network}}
 	if place.OriginOf(url) == place.OriginOf(c.upload.URL) {
@@ -115,7 +115,8 @@ func (c *uploadConn) lookupOnce(url string) (fileserver.Entry, error) {
 	return fileserver.Entry{}, requestError{f}
 }
 
-// Read reads the whole file. Uploads never resume, so no other range is ever compared.
+// Read returns the whole file and ignores the requested range. WebDAV uploads are never resumed, so callers never need
+// a partial read.
 func (c *uploadConn) Read(url string, _, _ int64) (io.ReadCloser, error) {
 	req := c.locate(url).Request()
 	req.URL = httpURL(url)
@@ -150,8 +151,8 @@ func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver
 	return c.put(url)
 }
 
-// mayLackFolder reports whether err is a permanent error that a missing folder may have caused. Servers use different
-// statuses for that.
+// mayLackFolder reports whether err is a permanent error that could be caused by a missing parent folder. Servers
+// report this with various statuses.
 func mayLackFolder(err error) bool {
 	e, ok := errors.AsType[requestError](err)
 	return ok && e.Err.Status/100 == 4 && e.Err.Status != http.StatusUnauthorized && !e.Err.Code.Retryable()
@@ -264,7 +265,7 @@ func (c *uploadConn) makeFolder(url string) error {
 	return requestError{refused(r, "create the folder "+place.RedactURL(url))}
 }
 
-// SetAttributes does nothing: the time was sent with the content.
+// SetAttributes does nothing, because the modification time is sent along with the content.
 func (c *uploadConn) SetAttributes(string, fileserver.Entry, fileserver.Entry) error { return nil }
 
 // Rename retries if the server is busy. It rechecks the destination before each retry, because a file may have appeared
@@ -338,5 +339,5 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 	return &upload.Failure{Err: upload.SendError(upload.ContentError(err), nil)}
 }
 
-// Close does nothing: the HTTP client keeps the connections.
+// Close does nothing, because the connections are owned by the HTTP client.
 func (c *uploadConn) Close(error) {}

@@ -8,8 +8,7 @@ import (
 // ETagMode selects the entity tag of responses.
 type ETagMode int
 
-// These are the entity tag modes. The default is a strong tag that is different for every
-// generation of the content.
+// The entity tag modes. The default is a strong tag that changes whenever the content changes.
 const (
 	ETagStrong ETagMode = iota
 	ETagWeak
@@ -22,8 +21,8 @@ type ModifiedMode int
 // The Last-Modified modes. The default is an old date, at least a day before Date.
 const (
 	ModifiedOld ModifiedMode = iota
-	// ModifiedRecent is less than 60 s before Date, so that it is weak
-	// (RFC 9110, section 8.8.2.2).
+	// ModifiedRecent sends a Last-Modified date less than 60 seconds before Date, which makes it a weak validator (RFC
+	// 9110, section 8.8.2.2).
 	ModifiedRecent
 	ModifiedNone
 )
@@ -56,7 +55,7 @@ const (
 	RangesShort
 )
 
-// LengthMode says how the length of a body is announced.
+// LengthMode selects how the server reports the length of a response body.
 type LengthMode int
 
 // The length modes. LengthExact is the default.
@@ -64,30 +63,30 @@ const (
 	LengthExact LengthMode = iota
 	// LengthNone omits the length; the body is chunked and ends cleanly.
 	LengthNone
-	// LengthShort announces one byte less than is sent.
+	// LengthShort sends a Content-Length that is one byte too small.
 	LengthShort
-	// LengthLong announces one byte more than is sent, and closes.
+	// LengthLong sends a Content-Length that is one byte too large, and closes the connection after the body.
 	LengthLong
 	// LengthClose responds like HTTP/1.0: the end of the connection is the end of the body.
 	LengthClose
 )
 
-// CutMode says how a connection ends at Behavior.CutAt.
+// CutMode selects how the connection is terminated when a response reaches Behavior.CutAt.
 type CutMode int
 
-// The cuts. CutReset is the default.
+// The ways to terminate a connection. CutReset is the default.
 const (
 	// CutReset sends RST (HTTP/2: RST_STREAM); bytes in flight may be lost.
 	CutReset CutMode = iota
-	// CutClose closes after everything before CutAt was delivered.
+	// CutClose closes the connection after delivering all bytes before CutAt.
 	CutClose
 )
 
-// Always repeats a fault for ever.
+// Always is a repeat count that makes a fault apply indefinitely.
 const Always = -1
 
-// Behavior holds all the settings that a test can change. The zero value is a correct origin
-// without faults. Offsets are byte offsets in the content.
+// Behavior holds the server settings that a test can change. The zero value is a well-behaved server with no faults.
+// All offsets are byte offsets into the content.
 type Behavior struct {
 	ETag     ETagMode
 	Modified ModifiedMode
@@ -101,12 +100,12 @@ type Behavior struct {
 	Status      int
 	StatusTimes int
 	RetryAfter  string
-	// CutAt ends the connection before that byte is sent, CutTimes times.
+	// CutAt is the offset at which the server drops the connection. The fault applies CutTimes times.
 	CutAt    int64
 	CutTimes int
 	Cut      CutMode
-	// StallAt stops sending before that byte until the client disconnects, StallTimes times. If
-	// StallUntil is closed in the meantime, sending resumes.
+	// StallAt is the offset at which the server stops sending, until the client disconnects or StallUntil is closed.
+	// The fault applies StallTimes times.
 	StallAt    int64
 	StallTimes int
 	StallUntil <-chan struct{}
@@ -122,7 +121,8 @@ type Behavior struct {
 	HeaderBytes int
 }
 
-// counted returns the descriptions of the faults that have a repeat count.
+// counted maps each fault's repeat counter to a description of the fault, for reporting faults that were never
+// triggered.
 func (b *Behavior) counted() map[*int]string {
 	return map[*int]string{
 		&b.StatusTimes: fmt.Sprint("status ", b.Status),
@@ -131,7 +131,8 @@ func (b *Behavior) counted() map[*int]string {
 	}
 }
 
-// Spend uses up one of the *times remaining repetitions, and reports whether one was left.
+// Spend reports whether a fault with the repeat count *times should trigger. If so, it decrements the count, unless it
+// is Always.
 func Spend(times *int) bool {
 	switch {
 	case *times == Always:

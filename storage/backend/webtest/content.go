@@ -23,7 +23,7 @@ type Content struct {
 	Size int64
 }
 
-// ReadAt fills p with the bytes from off on. It implements io.ReaderAt.
+// ReadAt implements io.ReaderAt.
 func (c Content) ReadAt(p []byte, off int64) (int, error) {
 	if off < 0 || off > c.Size {
 		return 0, fmt.Errorf("webtest: offset %d outside of %d bytes", off, c.Size)
@@ -73,8 +73,7 @@ func fillNoise(p []byte, x uint64) {
 	}
 }
 
-// GenerationIn returns the generation stored at the beginning of a block, or 0 if the block is too
-// short.
+// GenerationIn returns the content version number stored at the start of a block, or 0 if the block is too short.
 func GenerationIn(block []byte) uint64 {
 	if len(block) < headerSize {
 		return 0
@@ -89,21 +88,21 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// Reader reads the content from off to its end.
+// Reader returns a reader for the content, starting at offset off.
 func (c Content) Reader(off int64) io.Reader {
 	return io.NewSectionReader(c, off, c.Size-off)
 }
 
-// SHA256 is the digest of the content in lower-case hex.
+// SHA256 returns the SHA-256 digest of the content in lowercase hex.
 func (c Content) SHA256() string {
 	h := sha256.New()
-	// A hash never fails, and the reader covers exactly the content.
+	// Writing to a hash never fails, and the reader stays within the bounds of the content.
 	_, _ = io.CopyBuffer(h, struct{ io.Reader }{c.Reader(0)}, make([]byte, 64<<10))
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// Verify reads r to its end and reports where it differs from the content, and which seed,
-// generation and offset the differing block claims.
+// Verify reads r until EOF and returns an error if it differs from the content. The error gives the position of the
+// mismatch, and the seed, generation and offset stored in the mismatched block.
 func (c Content) Verify(r io.Reader) error {
 	var got, want [BlockSize]byte
 	for off := int64(0); ; off += BlockSize {

@@ -10,8 +10,8 @@ import (
 
 var digestParam = regexp.MustCompile(`(\w+)=(?:"([^"]*)"|([^\s,]+))`)
 
-// DigestLogin forwards the requests that authenticate with Digest and SHA-256, and refuses all
-// others. With asProxy it sends a proxy's challenge.
+// DigestLogin returns a handler that requires HTTP Digest authentication with SHA-256 before calling next. If asProxy
+// is set, it uses proxy authentication instead.
 func DigestLogin(user, password string, asProxy bool, next http.Handler) http.Handler {
 	ask := "WWW-Authenticate"
 	answer := "Authorization"

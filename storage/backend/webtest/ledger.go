@@ -8,21 +8,19 @@ import (
 	"time"
 )
 
-// Served describes the bytes that one response delivered: Length bytes starting at Offset. They
-// were handed to the operating system; a cut connection may have lost the last ones.
+// Served records the byte range sent in one response: Length bytes starting at Offset. It counts bytes written to the
+// socket, so the client may have received fewer if the connection was dropped.
 type Served struct {
 	Path       string
 	Generation uint64
-	// Connection is the number of the response's connection, counted from 1. Responses with the
-	// same number shared a connection.
+	// Connection identifies the connection that carried the response. Connections are numbered from 1.
 	Connection     int64
 	Offset, Length int64
-	// First is when the response began, and Last is when its latest bytes were handed to the
-	// operating system.
+	// First is when the response began, and Last is when it most recently wrote to the socket.
 	First, Last time.Time
 }
 
-// Request is a request that a client sent.
+// Request records a request received by the server.
 type Request struct {
 	Method, Path, Host string
 	// Query is the raw query.
@@ -32,7 +30,7 @@ type Request struct {
 	Connection int64
 	// Proto is HTTP/1.1 or HTTP/2.0.
 	Proto string
-	// At is when its header had arrived.
+	// At is the time when the request header was received.
 	At time.Time
 }
 
@@ -62,8 +60,8 @@ func (l *ledger) tell() {
 	l.changed = make(chan struct{})
 }
 
-// wait blocks until the condition function come returns true. If ctx ends first, wait returns its
-// error. come is called with mu held.
+// wait blocks until the given condition returns true, or returns ctx's error if ctx is done first. The condition is
+// called with mu held.
 func (l *ledger) wait(ctx context.Context, come func() bool) error {
 	for {
 		l.mu.Lock()
@@ -88,7 +86,7 @@ func (l *ledger) request(r Request) {
 	l.tell()
 }
 
-// begin opens an entry; its fields are guarded by the ledger.
+// begin records the start of a response and returns its entry, whose fields are guarded by l.mu.
 func (l *ledger) begin(s Served) *Served {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -98,7 +96,7 @@ func (l *ledger) begin(s Served) *Served {
 	return &s
 }
 
-// add counts n more bytes of an entry and runs the triggers that became due.
+// add records that n more bytes were served for entry, and runs any callbacks whose byte threshold has been reached.
 func (l *ledger) add(entry *Served, n int64) {
 	l.mu.Lock()
 	entry.Length += n
@@ -167,14 +165,14 @@ func (o *Origin) Requests() []Request {
 	return slices.Clone(o.ledger.requests)
 }
 
-// BytesServed is the number of content bytes served, repeated ones included.
+// BytesServed returns the total number of content bytes served, including duplicates.
 func (o *Origin) BytesServed() int64 {
 	o.ledger.mu.Lock()
 	defer o.ledger.mu.Unlock()
 	return o.ledger.total
 }
 
-// PathBytes is BytesServed of one path.
+// PathBytes is like BytesServed, but counts only the bytes served for path.
 func (o *Origin) PathBytes(path string) int64 {
 	o.ledger.mu.Lock()
 	defer o.ledger.mu.Unlock()
@@ -187,8 +185,7 @@ func (o *Origin) PathBytes(path string) int64 {
 	return total
 }
 
-// Spans returns, for each response with content of a path, when it began and when its latest bytes
-// were handed to the operating system.
+// Spans returns the start time and the time of the last write for each response that served content for path.
 func (o *Origin) Spans(path string) [][2]time.Time {
 	var all [][2]time.Time
 	for _, s := range o.Served() {
@@ -199,8 +196,7 @@ func (o *Origin) Spans(path string) [][2]time.Time {
 	return all
 }
 
-// Refetched is how many bytes of one path were served more than once in the
-// present generation.
+// Refetched returns the number of bytes of path that were served more than once since the content last changed.
 func (o *Origin) Refetched(path string) int64 {
 	var all []Served
 	gen := o.Content().Generation
@@ -220,7 +216,7 @@ func (o *Origin) Refetched(path string) int64 {
 	return again
 }
 
-// ResetLedger forgets requests and served bytes, not the connections.
+// ResetLedger clears the recorded requests and served bytes. It does not reset the connection counts.
 func (o *Origin) ResetLedger() {
 	l := o.ledger
 	l.mu.Lock()

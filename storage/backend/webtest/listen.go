@@ -27,7 +27,7 @@ type Server struct {
 	done     sync.WaitGroup
 }
 
-// StartFor starts a server that ends with a test.
+// StartFor calls start to create a server, and closes the server when the test ends.
 func StartFor[O any, S interface{ Close() }](tb testing.TB, opts O, start func(O) (S, error)) S {
 	tb.Helper()
 	s, err := start(opts)
@@ -80,7 +80,7 @@ func (f *Server) Listen(server *http.Server, opts Options) error {
 	return nil
 }
 
-// Close cuts all connections and stops serving.
+// Close closes all connections and stops the server.
 func (f *Server) Close() {
 	f.once.Do(func() {
 		close(f.closed)
@@ -89,7 +89,7 @@ func (f *Server) Close() {
 	f.done.Wait()
 }
 
-// URL is the address of path, which begins with a slash.
+// URL returns the server's URL for path, which must begin with a slash.
 func (f *Server) URL(path string) string { return f.scheme + "://" + f.Addr() + path }
 
 // Addr is host:port.

@@ -12,25 +12,25 @@ import (
 	"godwit/internal/faulttest"
 )
 
-// Options configure a new origin.
+// Options configure a new [Origin].
 type Options struct {
 	// Seed and Size (in bytes) define the content.
 	Seed uint64
 	Size int64
-	// TLS serves https with the certificate Cert.
+	// TLS enables HTTPS, using the certificate selected by Cert.
 	TLS  bool
 	Cert CertMode
-	// HTTP2 offers HTTP/2; it needs TLS.
+	// HTTP2 enables HTTP/2. It requires TLS.
 	HTTP2 bool
 	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
-	// Listen, if not nil, replaces TCP.
+	// Listen, if not nil, is called to create the listener instead of listening on TCP.
 	Listen func(addr string) (net.Listener, error)
 	// Behavior is the initial behavior.
 	Behavior Behavior
 }
 
-// Origin is a running server. Its methods may be called from any goroutine.
+// Origin is an HTTP server that serves generated content to tests. It is safe for concurrent use.
 type Origin struct {
 	Server
 	ledger *ledger
@@ -43,7 +43,8 @@ type Origin struct {
 	routes   map[string]http.Handler
 }
 
-// New starts an origin that ends with the test. The test fails if a status, cut or stall is set and never applies.
+// New starts an Origin that is closed when the test ends. The test fails if a status, cut or stall fault is configured
+// but never triggered.
 func New(tb testing.TB, opts Options) *Origin {
 	tb.Helper()
 	o := StartFor(tb, opts, Start)
@@ -54,7 +55,7 @@ func New(tb testing.TB, opts Options) *Origin {
 	return o
 }
 
-// Start starts an origin; the caller closes it.
+// Start starts an Origin. The caller must close it.
 func Start(opts Options) (*Origin, error) {
 	o := &Origin{
 		ledger:   newLedger(),
@@ -70,14 +71,14 @@ func Start(opts Options) (*Origin, error) {
 	}, opts)
 }
 
-// Content is the present generation.
+// Content returns the content that is currently being served.
 func (o *Origin) Content() Content {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.content
 }
 
-// SHA256 is the digest of the present generation in lower-case hex.
+// SHA256 returns the SHA-256 digest of the current content in lowercase hex.
 func (o *Origin) SHA256() string {
 	c := o.Content()
 	o.mu.Lock()
@@ -90,7 +91,7 @@ func (o *Origin) SHA256() string {
 	return d
 }
 
-// Set changes the behavior of responses that begin from now on.
+// Set calls change to modify the server's behavior. The changes apply to subsequent responses.
 func (o *Origin) Set(change func(*Behavior)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -98,7 +99,8 @@ func (o *Origin) Set(change func(*Behavior)) {
 	o.expectFaults()
 }
 
-// expectFaults registers the faults that have repetitions left. The caller holds mu.
+// expectFaults records which faults are currently configured, so that the test fails if any of them is never triggered.
+// The caller holds mu.
 func (o *Origin) expectFaults() {
 	for times, fault := range o.behavior.counted() {
 		if *times != 0 && (times != &o.behavior.StatusTimes || o.behavior.Status != 0) {
@@ -107,7 +109,7 @@ func (o *Origin) expectFaults() {
 	}
 }
 
-// spend is like [Spend], and counts the hit. The caller holds mu.
+// spend is like [Spend], but also records that the fault was triggered. The caller must hold mu.
 func (o *Origin) spend(times *int) bool {
 	if !Spend(times) {
 		return false
@@ -116,15 +118,15 @@ func (o *Origin) spend(times *int) bool {
 	return true
 }
 
-// Change begins a new generation of the same size, with a new entity tag. Responses in progress
-// continue with the old generation.
+// Change replaces the content with a new version of the same size and a new entity tag. Responses in progress continue
+// to serve the old version.
 func (o *Origin) Change() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.content.Generation++
 }
 
-// Resize begins a new generation with a different size in bytes.
+// Resize replaces the content with a new version of the given size in bytes.
 func (o *Origin) Resize(size int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -139,7 +141,7 @@ func (o *Origin) Handle(path string, h http.Handler) {
 	o.routes[path] = h
 }
 
-// Redirect responds to a path with the given status and Location.
+// Redirect makes the server respond to requests for path with the given status and Location.
 func (o *Origin) Redirect(path string, status int, location string) {
 	o.Handle(path, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header()["Location"] = []string{location}
@@ -147,8 +149,8 @@ func (o *Origin) Redirect(path string, status int, location string) {
 	}))
 }
 
-// Raw responds to a path with exactly these bytes on the wire and closes the connection (HTTP/1.1
-// only).
+// Raw makes the server respond to requests for path by writing answer verbatim and closing the connection. It works
+// only with HTTP/1.1.
 func (o *Origin) Raw(path, answer string) {
 	o.Handle(path, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		conn, _, err := http.NewResponseController(w).Hijack()

@@ -11,9 +11,8 @@ import (
 	"time"
 )
 
-// Pipe connects a client to the function serve in memory, so that both use the fake time of the
-// test's synctest bubble. The returned lookup resolves every name, and dial connects to serve
-// regardless of the address.
+// Pipe connects a client to serve in memory, so that both use the fake clock of the test's synctest bubble. The
+// returned lookup function resolves any name, and dial connects to serve regardless of the address.
 func Pipe(t testing.TB, serve func(net.Conn, *http.Request)) (lookup func(context.Context, string) ([]netip.Addr, error), dial func(context.Context, string, string) (net.Conn, error)) {
 	t.Helper()
 	var servers sync.WaitGroup

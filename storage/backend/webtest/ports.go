@@ -7,9 +7,9 @@ import (
 	"sync"
 )
 
-// These constants define the ports that a test may assign to a program. The ports are below the
-// ephemeral ports of Linux, macOS and Windows, so that no outgoing connection takes one by chance
-// while it is unused. Each test process has its own range, because packages are tested in parallel.
+// These constants define the ports that tests may assign to external programs. They are below the ephemeral port ranges
+// of Linux, macOS and Windows, so that an outgoing connection cannot take a port before the program binds it. Each test
+// process has its own range, because packages are tested in parallel.
 const (
 	firstPort = 20_000
 	lastPort  = 32_000
@@ -23,8 +23,8 @@ var ports struct {
 	next int
 }
 
-// FreeAddress returns a local address for a program that cannot find one itself. The address is
-// unused, and is not returned again soon.
+// FreeAddress returns an unused local address, for a program that cannot pick a free port itself. The same address will
+// not be returned again for a while.
 func FreeAddress() string { return local(FreePorts(1)) }
 
 // FreePorts returns the first of count consecutive unused ports.

@@ -2,7 +2,7 @@ package webtest
 
 import "net/netip"
 
-// Prefixes parses address blocks for a policy.
+// Prefixes parses CIDR address blocks for use in a network policy.
 func Prefixes(all ...string) []netip.Prefix {
 	var p []netip.Prefix
 	for _, s := range all {

@@ -25,15 +25,16 @@ type Proxy struct {
 	seen []ProxyRequest
 }
 
-// ProxyRequest is a request that a Proxy has received.
+// ProxyRequest records a request received by a Proxy.
 type ProxyRequest struct {
-	// Method and Host are those of the request; Authorization is its Proxy-Authorization.
+	// Method and Host are copied from the request. Authorization is the value of its Proxy-Authorization header.
 	Method, Host, Authorization string
-	// ClientCertificate reports whether the client has shown a certificate.
+	// ClientCertificate reports whether the client presented a TLS certificate.
 	ClientCertificate bool
 }
 
-// NewProxy starts a proxy that ends with the test. With TLS it asks for a client certificate.
+// NewProxy starts a proxy that is closed when the test ends. If withTLS is set, it serves TLS and requests a client
+// certificate.
 func NewProxy(tb testing.TB, withTLS bool) *Proxy {
 	tb.Helper()
 	p := &Proxy{}
@@ -59,7 +60,7 @@ func NewProxy(tb testing.TB, withTLS bool) *Proxy {
 	return p
 }
 
-// Requests returns the requests so far.
+// Requests returns the requests received so far.
 func (p *Proxy) Requests() []ProxyRequest {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -92,7 +93,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// tunnel connects the client with an address until one of them closes the connection.
+// tunnel relays data between the client and address until either side closes the connection.
 func tunnel(w http.ResponseWriter, r *http.Request, address string) {
 	server, err := new(net.Dialer).DialContext(r.Context(), "tcp", address)
 	if err != nil {
@@ -105,7 +106,7 @@ func tunnel(w http.ResponseWriter, r *http.Request, address string) {
 		return
 	}
 	defer func() { _ = client.Close() }()
-	// The client notices any error.
+	// Ignore errors, which the client sees as a broken connection.
 	_, _ = io.WriteString(client, "HTTP/1.1 200 OK\r\n\r\n")
 	go func() {
 		_, _ = io.Copy(server, client)

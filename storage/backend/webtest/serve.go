@@ -15,7 +15,7 @@ import (
 // maxRecordedBody is how much of a request body is kept, in bytes.
 const maxRecordedBody = 64 << 10
 
-// answer is a response that is being written.
+// answer holds the state of a response in progress.
 type answer struct {
 	o       *Origin
 	w       http.ResponseWriter
@@ -23,7 +23,7 @@ type answer struct {
 	conn    *connection
 	b       Behavior
 	content Content
-	// cut and stall are offsets at which the fault strikes, or -1.
+	// cut and stall are the offsets at which to drop the connection and to stall, or -1 for never.
 	cut, stall int64
 }
 
@@ -99,7 +99,7 @@ func (a *answer) refuse(status int) {
 	http.Error(a.w, "refused on command", status)
 }
 
-// ETag is the entity tag of the present generation as it is sent, or "".
+// ETag returns the ETag header that is sent for the current content, or "" if there is none.
 func (o *Origin) ETag() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -125,7 +125,7 @@ func lastModified(mode ModifiedMode, c Content, now time.Time) string {
 	case ModifiedRecent:
 		return now.Add(-time.Second).UTC().Format(http.TimeFormat)
 	default:
-		// A fixed day, so that the date is constant within a generation.
+		// Use a fixed day, so that Last-Modified changes only when the content does.
 		return time.Date(2024, 1, 1, 0, 0, int(c.Generation), 0, time.UTC).Format(http.TimeFormat)
 	}
 }
@@ -203,7 +203,7 @@ func (a *answer) partial(asked string) {
 	a.send(http.StatusPartialContent, first, last-first+1)
 }
 
-// parseRange understands "bytes=first-[last]", nothing else.
+// parseRange parses a Range header. It supports only the form "bytes=first-[last]".
 func parseRange(s string, size int64) (first, last int64, ok bool) {
 	from, to, ok := strings.Cut(strings.TrimPrefix(s, "bytes="), "-")
 	if !ok || !strings.HasPrefix(s, "bytes=") {
@@ -266,8 +266,8 @@ func (a *answer) arm(first, length int64) {
 	if b.CutTimes != 0 && b.CutAt >= first && b.CutAt <= end && a.o.spend(&b.CutTimes) {
 		a.cut = b.CutAt
 	}
-	// A stall at the very end is excluded: a client that has the whole response does not
-	// disconnect, but reuses the connection.
+	// Never stall after the last byte, because a client that has received the whole response would reuse the connection
+	// instead of disconnecting.
 	if b.StallTimes != 0 && b.StallAt >= first && b.StallAt < end && a.o.spend(&b.StallTimes) {
 		a.stall = b.StallAt
 	}
@@ -311,7 +311,7 @@ func (a *answer) rawSend(status int, entry *Served, first, length int64) {
 	a.stream(conn, entry, first, length)
 }
 
-// stream sends the bytes, with the faults that are armed.
+// stream writes a range of the content to w, injecting any faults selected by arm.
 func (a *answer) stream(w io.Writer, entry *Served, first, length int64) {
 	step := int64(256 << 10)
 	if a.b.Rate > 0 {

@@ -11,13 +11,13 @@ import (
 	"godwit/internal/faulttest"
 )
 
-// SinkOptions configure a new sink.
+// SinkOptions configure a new [Sink].
 type SinkOptions struct {
-	// TLS serves https with a certificate that is valid for RootCAs.
+	// TLS enables HTTPS, using a certificate that can be verified with RootCAs.
 	TLS bool
 	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
-	// Listen, if not nil, replaces TCP.
+	// Listen, if not nil, is called to create the listener instead of listening on TCP.
 	Listen func(addr string) (net.Listener, error)
 	// Rate limits the reading of each request, in bytes per second; 0 means no limit.
 	Rate int64
@@ -47,7 +47,7 @@ type Sink struct {
 	serial   int
 }
 
-// NewSink starts a sink that ends with the test.
+// NewSink starts a Sink that is closed when the test ends.
 func NewSink(tb testing.TB, opts SinkOptions) *Sink {
 	tb.Helper()
 	s := StartFor(tb, opts, StartSink)
@@ -57,7 +57,7 @@ func NewSink(tb testing.TB, opts SinkOptions) *Sink {
 	return s
 }
 
-// StartSink starts a sink; the caller closes it.
+// StartSink starts a Sink. The caller must close it.
 func StartSink(opts SinkOptions) (*Sink, error) {
 	s := &Sink{
 		opts:     opts,
@@ -72,7 +72,7 @@ func StartSink(opts SinkOptions) (*Sink, error) {
 
 // SinkObject is the object stored at a path.
 type SinkObject struct {
-	// Size is in bytes, SHA256 in lower-case hex.
+	// Size is the object's size in bytes, and SHA256 is its digest in lowercase hex.
 	Size   int64
 	SHA256 string
 	// Data is the content, or nil if the content exceeds 64 MiB.
@@ -94,8 +94,8 @@ func (s *Sink) Object(path string) (o SinkObject, ok bool) {
 	return at.show(), true
 }
 
-// Received returns how many bytes of content were received for a path, including failed requests.
-// The bytes of sessions and parts are attributed to the object's path.
+// Received returns the number of content bytes received for path, including those of failed requests. Resumable and
+// multipart uploads count toward the path of the object that they create.
 func (s *Sink) Received(path string) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -120,14 +120,14 @@ func (s *Sink) WaitReceived(ctx context.Context, path string, n int64) error {
 	}
 }
 
-// Requests lists the requests so far, without bodies.
+// Requests returns the requests received so far, without their bodies.
 func (s *Sink) Requests() []Request {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.requests)
 }
 
-// Count returns how many requests with a method were received for a path; "" matches any.
+// Count returns the number of requests received with the given method and path. An empty string matches any value.
 func (s *Sink) Count(method, path string) (n int) {
 	for _, r := range s.Requests() {
 		if (method == "" || r.Method == method) && (path == "" || r.Path == path) {

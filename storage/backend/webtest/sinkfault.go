@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// SinkFaultKind is how a request to a sink goes wrong.
+// SinkFaultKind is a kind of failure that a Sink can simulate.
 type SinkFaultKind int
 
 // The kinds of faults.
@@ -22,7 +22,7 @@ const (
 	FaultLost
 	// FaultStall stops reading after At bytes, until the client disconnects.
 	FaultStall
-	// FaultSilent accepts the whole request and stays silent until the client disconnects.
+	// FaultSilent accepts the whole request but never responds, and waits for the client to disconnect.
 	FaultSilent
 )
 
@@ -31,22 +31,24 @@ type SinkFault struct {
 	Kind SinkFaultKind
 	// Method and Path select the affected requests; "" matches any.
 	Method, Path string
-	// Skip is how many matching requests pass first. Times is how many fail after that; 0 means
-	// one, and Always means all.
+	// Skip is the number of matching requests to let through before the fault applies. Times is the number of requests
+	// that then fail; 0 means one, and Always means all.
 	Skip, Times int
-	// At is a number of bytes of the request's content.
+	// At is the offset in the request body at which the fault occurs.
 	At int64
 	// Status, Location, RetryAfter and Body form the response.
 	Status                     int
 	Location, RetryAfter, Body string
 }
 
-// describe omits the offsets and counts, so that random faults of one kind are counted together.
+// describe returns a description of the fault. It omits offsets and counts, so that randomized faults of the same kind
+// are counted together.
 func (f *SinkFault) describe() string {
 	return fmt.Sprintf("sink fault of kind %d for method %q and path %q", f.Kind, f.Method, f.Path)
 }
 
-// Fault makes requests fail from now on. The first matching fault applies. The test fails if this one never does.
+// Fault adds a fault for subsequent requests. If several faults match a request, the first one applies. The test fails
+// if f is never triggered.
 func (s *Sink) Fault(f SinkFault) {
 	if f.Times == 0 {
 		f.Times = 1
@@ -99,7 +101,7 @@ func (f *SinkFault) reply(w http.ResponseWriter) {
 	_, _ = io.WriteString(w, f.Body)
 }
 
-// taking is one request whose content is being read.
+// taking holds the state of a request whose body is being read.
 type taking struct {
 	s     *Sink
 	w     http.ResponseWriter
@@ -108,8 +110,8 @@ type taking struct {
 	path  string
 }
 
-// content passes the request's content to write, and applies the request's fault. It returns false
-// if a response was sent or the request has ended in another way.
+// content passes the request body to write, injecting the request's fault, if any. It returns false if a response was
+// already sent or the request was aborted.
 func (t *taking) content(write func([]byte)) bool {
 	read := int64(0)
 	buf := make([]byte, 64<<10)
@@ -144,8 +146,8 @@ func (t *taking) content(write func([]byte)) bool {
 	return true
 }
 
-// taken applies the faults that suppress the response to an executed request, and reports whether
-// the response should be sent.
+// taken simulates a lost or missing response to a request that has been executed, if its fault is FaultLost or
+// FaultSilent. It reports whether the response should be sent normally.
 func (t *taking) taken() bool {
 	switch t.fault.Kind {
 	case FaultLost:
@@ -169,7 +171,7 @@ func (t *taking) injectFault() {
 	}
 }
 
-// pace waits as long as n bytes should have taken.
+// pace sleeps for the time it takes to read n bytes at the configured rate.
 func (t *taking) pace(n int) {
 	if t.s.opts.Rate <= 0 {
 		return

@@ -63,7 +63,7 @@ func (t *taking) object() {
 	}
 }
 
-// done responds to a request that was executed.
+// done sends the response to a successful request.
 func (t *taking) done(status int) {
 	if t.taken() {
 		t.w.WriteHeader(status)

@@ -10,7 +10,7 @@ import (
 	"strconv"
 )
 
-// uploadSession is a resumable upload of Google Cloud Storage.
+// uploadSession is a Google Cloud Storage resumable upload.
 type uploadSession struct {
 	path string
 	o    *stored
@@ -24,9 +24,8 @@ type multipart struct {
 	parts map[int][]byte
 }
 
-// NewUpload begins an S3 multipart upload of the object at path and returns its
-// id. Its URLs are those of path with the queries "partNumber=N&uploadId=ID", and
-// "uploadId=ID" to complete or abort it.
+// NewUpload starts an S3 multipart upload for path and returns its ID. To upload a part, add the query
+// "partNumber=N&uploadId=ID" to the path's URL. To complete or abort the upload, add "uploadId=ID".
 func (s *Sink) NewUpload(path string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -36,8 +35,7 @@ func (s *Sink) NewUpload(path string) string {
 	return id
 }
 
-// Parts are the numbers of the parts that an upload has; ok is false once it is
-// completed or aborted.
+// Parts returns the numbers of the parts uploaded so far. ok is false once the upload is completed or aborted.
 func (s *Sink) Parts(id string) (numbers []int, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -62,7 +60,8 @@ func (t *taking) startSession() {
 	t.done(http.StatusOK)
 }
 
-// session serves a session's URI. A request is a chunk, a status query, or a cancellation.
+// session handles requests to a resumable upload's session URI, which upload a chunk, query the status, or cancel the
+// upload.
 func (t *taking) session(id string) {
 	t.s.mu.Lock()
 	u := t.s.sessions[id]
@@ -109,7 +108,7 @@ func (s *Sink) objectOf(path string) *stored {
 	return s.objects[path]
 }
 
-// multipart serves the requests that upload parts to, complete or abort an S3 upload.
+// multipart handles requests that upload a part of an S3 multipart upload, complete it, or abort it.
 func (t *taking) multipart(id, number string) {
 	t.s.mu.Lock()
 	u := t.s.uploads[id]

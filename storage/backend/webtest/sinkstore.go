@@ -7,10 +7,10 @@ import (
 	"hash"
 )
 
-// maxStored is how much of an object is kept in memory, in bytes.
+// maxStored is the maximum number of bytes of an object to keep in memory.
 const maxStored = 64 << 20
 
-// stored is an object that is stored at a path, or is being uploaded there.
+// stored holds the data of a complete or partially uploaded object.
 type stored struct {
 	size        int64
 	hash        hash.Hash
@@ -55,7 +55,8 @@ func (s *Sink) store(path string, o *stored) {
 	s.objects[path] = o
 }
 
-// writes returns the write count that the next object at a path will have. The caller holds mu.
+// writes returns how many times an object will have been written to path, counting the one about to be stored. The
+// caller holds mu.
 func (s *Sink) writes(path string) int {
 	if old := s.objects[path]; old != nil {
 		return old.writes + 1

@@ -6,8 +6,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// selectBlocker reports what this user's other sessions are waiting for. A commit that is waiting for a standby keeps
-// its locks, so the standby is reported first.
+// selectBlocker is a query that reports what this user's other sessions are waiting for. A commit holds its locks while
+// it waits for a standby, so waits for a standby take precedence over waits for locks.
 const selectBlocker = `SELECT CASE wait_event WHEN 'SyncRep' THEN 'commits are waiting for a synchronous standby'
 		ELSE 'statements are waiting for a lock' END
 	FROM pg_stat_activity WHERE usename = session_user AND datname = current_database()
@@ -22,8 +22,8 @@ func findBlocker(ctx context.Context, conn *pgconn.PgConn) string {
 	return ""
 }
 
-// Blocker returns the reason that requests are timing out, or "". It reports what the most recent new connection found,
-// because a blocked connection cannot run the query and is replaced after its timeout.
+// Blocker returns the reason why requests are timing out, or "" if none is known. A blocked connection cannot run the
+// diagnostic query itself, but it is replaced when it times out, so the query runs on each new connection.
 func (s *Store) Blocker() string {
 	blocker, _ := s.pool.cfg.blocker.Load().(string)
 	return blocker

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// idleConnections is the minimum that a node needs: one connection per lane.
+	// idleConnections is the minimum number of connections that a node needs, one for each connection pool.
 	idleConnections = 2
-	// maxReserve is the maximum number of connections reserved for starting nodes and other programs.
+	// maxReserve is the maximum number of server connections to leave free for newly started nodes and other programs.
 	maxReserve = 24
 )
 
-// selectLimits returns this user's connection limits, tightest first. It filters sessions by database and user, which
-// any user can see, unlike the backend type.
+// selectLimits is a query for this user's connection limits, tightest first. It filters sessions by database and user
+// rather than by backend type, which is not visible to all users.
 const selectLimits = `WITH sessions AS (SELECT datname, usename FROM pg_stat_activity WHERE datid IS NOT NULL AND usesysid IS NOT NULL)
 	SELECT * FROM (
 		SELECT 'max_connections', current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
@@ -35,7 +35,7 @@ type limit struct {
 	allowed, used int
 }
 
-// crowded reports whether so few connections are free that they should be reserved for clients that have none.
+// crowded reports whether so few connections are free that the rest should be left for new clients.
 func (l limit) crowded() bool { return l.allowed-l.used < min(l.allowed/4, maxReserve) }
 
 // readLimits returns at least one limit, or an error.

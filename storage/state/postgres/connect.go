@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// connectTimeout is the default timeout per host. It leaves a request enough time to try the next host.
+	// connectTimeout is the default timeout for connecting to each host. It is short enough that a request still has
+	// time to try the next host.
 	connectTimeout = 4 * time.Second
 	closeTimeout   = time.Second
 )
@@ -24,8 +25,8 @@ const keepAlive = `SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 2
 // connecting is the context key that marks a dial for a new connection.
 type connecting struct{}
 
-// connect opens a connection to the first host that accepts writes and has the cluster's timeline. It reads the password
-// file and the certificates each time, so they can be replaced while a node runs.
+// connect opens a connection to the first host that accepts writes and is on the expected PostgreSQL timeline. It
+// rereads the password file and the certificates on every call, so that they can be replaced while a node is running.
 func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	cfg, err := c.resolve()
 	if err != nil {
@@ -54,8 +55,9 @@ func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	return conn, err
 }
 
-// dial opens new connections, but blocks the connection that pgx uses to cancel a timed-out request. Canceling a commit
-// that is waiting for a synchronous standby makes it visible, so a node would rely on a write that a failover can lose.
+// dial opens new connections, but refuses the extra connection that pgx uses to cancel a timed-out request. Canceling a
+// commit that is waiting for a synchronous standby makes the write visible, so a node could come to rely on a write
+// that is lost in a failover.
 func dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if ctx.Value(connecting{}) == nil {
 		return nil, errors.ErrUnsupported

@@ -40,7 +40,7 @@ func isFull(err error) bool {
 	return ok && (refusal.Code == codeTooManyConnections || strings.Contains(refusal.Message, "no more connections allowed"))
 }
 
-// failure is a classified error.
+// failure is an error together with its storage error kind.
 type failure struct {
 	kind storage.Kind
 	err  error
@@ -59,7 +59,7 @@ func (f *failure) at(database string) *failure {
 // connectFailure classifies an error that occurred before a request was sent.
 func connectFailure(err error) *failure {
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {
-		// PgBouncer uses the same code for all errors.
+		// PgBouncer uses the same SQLSTATE code for all its errors, so they can be told apart only by their message.
 		poolerSays := func(text string) bool { return refusal.Code == codeProtocol && strings.Contains(refusal.Message, text) }
 		switch {
 		case strings.HasPrefix(refusal.Code, classLogin), poolerSays("authentication failed"):
@@ -81,7 +81,7 @@ func connectFailure(err error) *failure {
 	if _, ok := errors.AsType[*pgconn.ConnectError](err); !ok {
 		return &failure{storage.ErrUnavailable, fmt.Errorf("cannot connect to the database: %w", err)}
 	}
-	// The error has one line per attempt, with and without TLS.
+	// pgx reports each connection attempt, with and without TLS, on a separate line.
 	attempts := slices.Compact(strings.Split(errors.Unwrap(err).Error(), "\n"))
 	text := strings.Join(attempts, "; ")
 	if errors.Is(err, errFormerPrimary) { // put the cause first, because long messages are truncated
@@ -93,8 +93,8 @@ func connectFailure(err error) *failure {
 	return &failure{storage.ErrUnavailable, errors.New("cannot connect to the database: " + text)}
 }
 
-// requestFailure classifies the error of a transaction that was sent. Only known errors prove that it was rolled back:
-// a server that shuts down, or a pooler, may also report an error after the commit.
+// requestFailure classifies an error that occurred after a transaction was sent. Only specific errors guarantee a
+// rollback, because a pooler or a server that is shutting down may report an error even after the commit.
 func requestFailure(err error) *failure {
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 	switch {

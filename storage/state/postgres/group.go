@@ -20,7 +20,7 @@ import (
 // was definitely not applied is then retried in its own transaction to get its own error. If the group may have been
 // committed, nothing is retried, and all its writes fail with [storage.ErrUnknown].
 
-// The group statements return the keys that they changed.
+// These statements apply a group of writes at once, and return the keys that were changed.
 const (
 	groupRows     = `unnest($1::text[], $2::text[], $3::bytea[], $4::text[]) w (key, version, body, old_version)`
 	groupMatches  = ` WHERE r.key = w.key AND r.version = w.old_version RETURNING r.key`
@@ -33,17 +33,17 @@ const (
 )
 
 const (
-	// maxGroupWrites is the maximum number of writes in a group.
+	// maxGroupWrites is the maximum number of writes in a group commit.
 	maxGroupWrites = 256
-	// maxGroupedSize is the size in bytes of the largest record that joins a group.
+	// maxGroupedSize is the size in bytes of the largest record that may be included in a group commit.
 	maxGroupedSize = 16 << 10
 )
 
-// rowErrors are the prefixes of the SQLSTATE codes that a single row can cause: invalid data, a constraint, a deadlock,
-// a size limit, a trigger, and corruption. They prove a rollback.
+// rowErrors lists the SQLSTATE prefixes of errors that a single row can cause: invalid data, a constraint violation, a
+// deadlock, a size limit, a trigger, or corruption. Each of them guarantees that the transaction was rolled back.
 var rowErrors = []string{"22", "23", "40P01", "54", "P0", "XX001", "XX002"}
 
-// groupedWrite is a conditional write that may join a group.
+// groupedWrite is a conditional write that may be batched with others in a group commit.
 type groupedWrite struct {
 	// sql is insertRecords, updateRecords or deleteRecords.
 	sql                            string
@@ -56,17 +56,17 @@ type groupedWrite struct {
 	failure *failure
 }
 
-// groupQueue passes writes to the goroutine that commits the groups.
+// groupQueue passes writes to the goroutine that performs group commits.
 type groupQueue struct {
 	// writes is unbuffered, so a sender knows whether its write was received.
 	writes chan *groupedWrite
-	// active counts the running writes that may join a group.
+	// active is the number of in-flight writes that are eligible for a group commit.
 	active atomic.Int32
 	closed <-chan struct{}
 	close  context.CancelFunc
 }
 
-// startGroups commits groups, one at a time, until the store is closed.
+// startGroups starts a goroutine that runs group commits, one at a time, until the store is closed.
 func (s *Store) startGroups() {
 	ctx, cancel := context.WithCancel(context.Background())
 	s.groups = &groupQueue{writes: make(chan *groupedWrite), closed: ctx.Done(), close: cancel}
@@ -77,7 +77,8 @@ func (s *Store) startGroups() {
 	})
 }
 
-// next waits for a write, and returns it with the others that are waiting. It returns nil when the store is closed.
+// next blocks until a write is available, and returns it along with any other pending writes. It returns nil when the
+// store is closed.
 func (q *groupQueue) next() (group []*groupedWrite) {
 	select {
 	case w := <-q.writes:
@@ -96,8 +97,8 @@ func (q *groupQueue) next() (group []*groupedWrite) {
 	return group
 }
 
-// apply performs a write as part of a group commit, falling back to calling alone. Lease writes and writes on an
-// otherwise idle node are never grouped.
+// apply performs a write as part of a group commit if possible, and otherwise calls the fallback function to perform it
+// separately. Lease writes and writes on an otherwise idle node are never grouped.
 func (s *Store) apply(ctx context.Context, w *groupedWrite, alone func() *failure) *failure {
 	if !s.prepared.Load() || len(w.body) > maxGroupedSize || storage.PriorityOf(ctx) == storage.PriorityLease {
 		return alone()
@@ -126,7 +127,7 @@ func (s *Store) apply(ctx context.Context, w *groupedWrite, alone func() *failur
 	return alone()
 }
 
-// commitGroup sends a group in one transaction, and sets the outcome of each write.
+// commitGroup sends a group of writes in a single transaction, and sets the outcome of each.
 func (s *Store) commitGroup(group []*groupedWrite) {
 	failed := &failure{storage.ErrUnknown, errIncomplete} // in case of a panic
 	defer func() {
@@ -178,12 +179,13 @@ func wasRejected(f *failure) bool {
 	return f.kind != storage.ErrUnknown || slices.ContainsFunc(rowErrors, func(prefix string) bool { return strings.HasPrefix(refusal.Code, prefix) })
 }
 
-// columnsOf returns the arguments of groupRows, in the binary format of arrays.
+// columnsOf returns the query parameters for groupRows, encoded in PostgreSQL's binary array format.
 func columnsOf(writes []*groupedWrite) (columns []string) {
 	const text, bytea = 25, 17 // PostgreSQL type OIDs
 	for i, elementType := range []uint32{text, text, bytea, text} {
 		var array []byte
-		// The header has the number of dimensions, whether there are nulls, the type, the length and the first index.
+		// The array header consists of the number of dimensions, a has-nulls flag, the element type, the length and the
+		// lower bound.
 		for _, n := range []uint32{1, 0, elementType, uint32(len(writes)), 1} {
 			array = binary.BigEndian.AppendUint32(array, n)
 		}

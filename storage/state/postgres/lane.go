@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// growDelay is how long requests queue before a lane grows, so that a few simultaneous requests open no connection.
+	// growDelay is how long requests must wait before the pool grows, so that a short burst does not open new
+	// connections.
 	growDelay = 25 * time.Millisecond
-	// shrinkInterval is how often a lane closes its unused connections.
+	// shrinkInterval is how often a pool closes its unused connections.
 	shrinkInterval = 3 * time.Second
 )
 
@@ -34,20 +35,20 @@ type lane[C any] struct {
 	conns *puddle.Pool[C]
 	// permits is a semaphore that limits concurrent requests.
 	permits chan struct{}
-	// waiting counts the requests that are waiting for a permit. wanted signals a new one.
+	// waiting is the number of requests waiting for a permit. wanted is signaled when a request starts waiting.
 	waiting atomic.Int32
 	wanted  chan struct{}
 	stop    context.CancelFunc
 
 	mu sync.Mutex
-	// size is the total number of permits, and peak the most in use at once since the last shrink.
+	// size is the total number of permits, and peak is the highest number in use since the pool last shrank.
 	size, peak int
 }
 
-// spareKey is the context key that marks an optional connection.
+// spareKey is the context key that marks a connection attempt as optional, because it only adds capacity to the pool.
 type spareKey struct{}
 
-// newLane returns a lane of at most limit connections, which the caller must close.
+// newLane returns a lane that opens at most limit connections. The caller must close it.
 func newLane[C any](c connector[C], limit int) (l *lane[C], err error) {
 	l = &lane[C]{connector: c, permits: make(chan struct{}, limit), wanted: make(chan struct{}, 1)}
 	l.conns, err = puddle.NewPool(&puddle.Config[C]{Constructor: l.open, Destructor: c.disconnect, MaxSize: int32(limit)})
@@ -81,13 +82,13 @@ func (l *lane[C]) open(ctx context.Context) (C, error) {
 	return conn, err
 }
 
-// borrowed is an acquired connection and its permit.
+// borrowed is a connection acquired from the pool, along with its semaphore permit.
 type borrowed[C any] struct {
 	*puddle.Resource[C]
 	permits chan<- struct{}
 }
 
-// Release returns the connection to its lane.
+// Release returns the connection to its pool.
 func (b borrowed[C]) Release() {
 	b.Resource.Release()
 	b.permits <- struct{}{}
@@ -99,7 +100,7 @@ func (b borrowed[C]) Destroy() {
 	b.permits <- struct{}{}
 }
 
-// acquire returns a connection. If the server is at its connection limit, it waits for one of the lane's existing
+// acquire returns a connection. If the server is at its connection limit, it waits for one of the pool's existing
 // connections.
 func (l *lane[C]) acquire(ctx context.Context) (borrowed[C], error) {
 	for {
@@ -158,7 +159,7 @@ func (l *lane[C]) addPermit() {
 	l.permits <- struct{}{}
 }
 
-// dropPermit discards the caller's permit, unless it is the lane's only one.
+// dropPermit shrinks the pool by discarding the caller's permit, unless it is the last one.
 func (l *lane[C]) dropPermit() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -175,7 +176,7 @@ func (l *lane[C]) currentSize() int {
 	return l.size
 }
 
-// resize adjusts the lane's size to demand and server capacity until ctx is done.
+// resize adjusts the pool size to demand and server capacity until ctx is done.
 func (l *lane[C]) resize(ctx context.Context) {
 	ticker := time.NewTicker(shrinkInterval)
 	defer ticker.Stop()
@@ -204,7 +205,8 @@ func (l *lane[C]) grow(ctx context.Context) error {
 		return err
 	}
 	for l.waiting.Load() > 0 && l.currentSize() < cap(l.permits) {
-		// A canceled request may have left a newly opened connection unused.
+		// Open a connection only if there is no unused one. A request that was canceled while connecting may have left
+		// one behind.
 		if l.surplus() <= 0 {
 			if err := l.conns.CreateResource(ctx); err != nil {
 				return err
@@ -215,7 +217,8 @@ func (l *lane[C]) grow(ctx context.Context) error {
 	return nil
 }
 
-// surplus returns the number of connections minus the number of permits.
+// surplus returns how many open connections the pool has beyond the number of requests that it currently allows at a
+// time.
 func (l *lane[C]) surplus() int { return int(l.conns.Stat().TotalResources()) - l.currentSize() }
 
 // shrink closes the connections that were not needed since its last call.

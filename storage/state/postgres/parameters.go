@@ -12,8 +12,8 @@ var libpqParameters = []string{
 	"sslnegotiation", "sslpassword", "sslrootcert", "sslsni", "target_session_attrs", "user",
 }
 
-// foreignParameters are common in other clients' URLs and can safely be named in errors. Unknown names are not shown,
-// because they may be part of a password that contains "&".
+// foreignParameters lists parameters that are common in other clients' URLs, and can therefore be named safely in
+// errors. Unknown names are not shown, because they may be part of a password that contains "&".
 var foreignParameters = []string{
 	"connection_limit", "currentSchema", "default_query_exec_mode", "pgbouncer", "pool_min_conns", "pool_timeout",
 	"prepareThreshold", "socket_timeout", "statement_cache_size", "statement_timeout",

@@ -13,7 +13,7 @@ import (
 const (
 	// leaseConnections is the maximum number of connections for [storage.PriorityLease] requests.
 	leaseConnections = 2
-	// requestTimeout limits the wait for a connection, and then the wait for the response.
+	// requestTimeout is the timeout for acquiring a connection and, separately, for receiving the response.
 	requestTimeout = 8 * time.Second
 	// A connection that was idle for pingAfter must respond within pingTimeout before it is used.
 	pingAfter   = time.Second
@@ -67,8 +67,8 @@ func ping(ctx context.Context, conn *pgconn.PgConn) error {
 	return conn.Ping(ctx)
 }
 
-// discard closes a failed connection. After a restart or failover, the other connections would fail one by one, so they
-// are reset too, unless the caller or the statement caused the failure.
+// discard closes a failed connection. Unless the caller or the statement caused the failure, it also resets the other
+// connections, which would otherwise fail one by one after a server restart or failover.
 func (p pool) discard(ctx context.Context, conn borrowed[*pgconn.PgConn], cause error) {
 	broken := conn.Value().IsClosed() && ctx.Err() == nil
 	conn.Destroy()

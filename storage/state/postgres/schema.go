@@ -21,12 +21,13 @@ var migrations = [][]string{{
 // noSchema is the version when the schema does not exist. An empty schema has version 0.
 const noSchema = -1
 
-// query returns a statement with {schema} replaced by the store's schema name, which ParseURL has validated.
+// query returns the given SQL with {schema} replaced by the store's schema name. The name is safe to interpolate,
+// because ParseURL has validated it.
 func (s *Store) query(sql string, args ...string) statement {
 	return query(strings.ReplaceAll(sql, "{schema}", `"`+s.schema+`"`), args...)
 }
 
-// prepare runs pending migrations once and reports whether the tables exist. Only writes set create, so that a
+// prepare runs pending migrations once and reports whether the tables exist. create is true only for writes, so that a
 // read-only command does not create tables in the wrong database.
 func (s *Store) prepare(ctx context.Context, create bool) (bool, *failure) {
 	if s.prepared.Load() {

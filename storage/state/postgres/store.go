@@ -20,7 +20,8 @@ const (
 	deleteRecord = `DELETE FROM {schema}.godwit_records WHERE key = $1 AND version = $2`
 	findRecord   = `SELECT key FROM {schema}.godwit_records WHERE key = $1`
 	selectRecord = `SELECT version, body FROM {schema}.godwit_records WHERE key = $1`
-	// All key characters sort before the tilde.
+	// listRecords selects the keys with a given prefix. Appending "~" to the prefix gives an upper bound, because every
+	// character allowed in a key sorts before it.
 	listRecords = `SELECT key, version FROM {schema}.godwit_records WHERE key >= $1 AND key < $1 || '~' AND key > $2
 		ORDER BY key LIMIT $3::text::bigint`
 )

@@ -18,9 +18,10 @@ import (
 // A newer timeline alone proves nothing, because a standby may be promoted while the primary still serves the cluster.
 // Timelines are kept only in memory, which lets an operator return to an older one by restarting the nodes.
 
-// selectTimeline returns no row through a pooler, which reports its own process ID and may change the server at any
-// time. The name of a WAL file starts with the timeline, in hexadecimal digits that sort as text. The last column tells
-// whether a node is connected: its transactions end with COMMIT, which a survey never sends.
+// selectTimeline queries the server's WAL timeline, taken from the WAL file name as hex digits that can be compared as
+// strings. The process ID condition makes it return no rows behind a pooler, which may switch servers at any time. The
+// last column reports whether any node is using the server. Such a node has a session whose last query was COMMIT,
+// which the connections opened by survey never send.
 const selectTimeline = `SELECT system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8),
 		EXISTS (SELECT FROM pg_stat_activity WHERE usename = session_user AND datname = current_database() AND query = 'COMMIT')
 	FROM pg_control_system() WHERE pg_backend_pid() = %d`
@@ -33,13 +34,14 @@ var (
 	errSurveyed      = errors.New("host was surveyed")
 )
 
-// candidate is a server that accepts writes. Its rank is a text that sorts highest if nodes are connected to it, and
-// next highest if this process has used its timeline.
+// candidate is a server that accepts writes. Candidates are compared by their rank string, which prefers servers that
+// nodes are connected to, and then servers whose timeline this process has already used.
 type candidate struct{ address, system, timeline, rank string }
 
 // timelines tracks the newest timeline of each database system that this process has used. It is safe for concurrent use.
 type timelines struct {
-	// current is false initially and after a connection breaks, when a failover may have occurred unnoticed.
+	// current reports whether the chosen timeline is up to date. It is false initially and after a connection breaks,
+	// because a failover may have gone unnoticed.
 	current atomic.Bool
 	// chosen is the timeline that the last survey selected, or nil.
 	chosen atomic.Pointer[string]
@@ -48,8 +50,9 @@ type timelines struct {
 	newest map[string]string
 }
 
-// check returns an error if a server is read-only or a former primary. A survey passes found to collect the other
-// servers. If found is nil, the server must also have the chosen timeline, and then counts as used.
+// check validates a new connection, and returns an error if the server is read-only or a former primary. During a
+// survey, found is not nil, and check appends the server to it as a candidate. Otherwise check also requires the server
+// to be on the chosen timeline, and records that timeline as used.
 func (t *timelines) check(ctx context.Context, conn *pgconn.PgConn, found *[]candidate) error {
 	if err := pgconn.ValidateConnectTargetSessionAttrsReadWrite(ctx, conn); err != nil {
 		return err
@@ -76,8 +79,8 @@ func (t *timelines) check(ctx context.Context, conn *pgconn.PgConn, found *[]can
 	return nil
 }
 
-// survey checks all hosts and chooses the timeline of the best candidate, wherever the URL lists it. It returns an
-// error if there is no evidence which of two timelines has the cluster's state.
+// survey connects to every host and chooses the timeline of the best candidate, regardless of the order of hosts in the
+// URL. It returns an error if it cannot tell which of two timelines holds the cluster's state.
 func (t *timelines) survey(ctx context.Context, cfg *pgconn.Config) error {
 	var found []candidate
 	var surveyed sync.Map
@@ -93,7 +96,8 @@ func (t *timelines) survey(ctx context.Context, cfg *pgconn.Config) error {
 		}
 		return dial(ctx, network, address)
 	}
-	// Every host is rejected. One that has no free connection is still working, so the last choice remains.
+	// ConnectConfig is used only to visit all hosts. It always fails, because ValidateConnect rejects each host after
+	// recording it. Keep the previous choice if a host is out of connections, since it may still be the primary.
 	if _, err := pgconn.ConnectConfig(ctx, cfg); len(found) == 0 || isFull(err) {
 		return nil
 	}

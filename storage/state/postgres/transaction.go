@@ -23,8 +23,9 @@ func query(sql string, args ...string) statement {
 	return s
 }
 
-// localSettings makes commits durable regardless of the server's default, but keeps a stricter default. Its timeout is
-// shorter than requestTimeout, so that the server aborts a blocked statement before the node gives up on it.
+// localSettings makes commits durable regardless of the server's default, without weakening a stricter setting. It also
+// sets a timeout shorter than requestTimeout, so that the server aborts a blocked statement before the node gives up on
+// it.
 const localSettings = `SELECT current_setting('transaction_read_only'), set_config('statement_timeout', '6s', true),
 	CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
 

@@ -37,11 +37,11 @@ func Parts(ctx context.Context, store backend.PartWriter, at backend.Location) R
 	return report.withSafe()
 }
 
-// objectProbe is one run of the object checks.
+// objectProbe holds the state for one run of the object store checks.
 type objectProbe struct {
 	store backend.PartWriter
 	at    backend.Location
-	// published is the upload that the publish check used.
+	// published is the upload that was completed by the publish check.
 	published testUpload
 	uploads   []backend.Upload
 }

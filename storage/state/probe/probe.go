@@ -18,7 +18,7 @@ const Prefix = "probe"
 
 // ClockSkewer is a store that can read its server's clock.
 type ClockSkewer interface {
-	// ClockSkew returns the server's clock minus ours.
+	// ClockSkew returns the server's time minus the local time.
 	ClockSkew(ctx context.Context) (time.Duration, error)
 }
 
@@ -28,7 +28,7 @@ type Outcome string
 // Check outcomes. A store is safe only if no check results in Fail or Unknown.
 const (
 	Pass Outcome = "pass"
-	// Warn is a weakness that godwit can handle.
+	// Warn means that the store has a limitation that godwit can work around.
 	Warn Outcome = "warn"
 	// Fail means that the store violates a guarantee.
 	Fail Outcome = "fail"
@@ -131,8 +131,8 @@ func warned(format string, args ...any) finding {
 	return finding{outcome: Warn, detail: fmt.Sprintf(format, args...)}
 }
 
-// unknown returns the finding for a check whose request failed. errFalseRejection fails the check, because
-// waiting would not help.
+// unknown returns the result for a check whose request failed. The outcome is Unknown, except that errFalseRejection
+// counts as a failure, because retrying later would not help.
 func unknown(err error) finding {
 	if errors.Is(err, errFalseRejection) {
 		return failed("%v", errFalseRejection)

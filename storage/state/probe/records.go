@@ -13,7 +13,7 @@ import (
 	"godwit/storage"
 )
 
-// recordProbe is one run of the record checks.
+// recordProbe holds the state for one run of the record store checks.
 type recordProbe struct {
 	store  storage.RecordStore
 	folder string
@@ -64,8 +64,8 @@ func (p *recordProbe) cleanup(ctx context.Context) {
 // errFalseRejection indicates that the store rejected a write whose precondition holds.
 var errFalseRejection = errors.New("store rejects valid conditional writes")
 
-// maxFalseRejections is the number of consecutive false rejections after which a store is considered incompatible. A
-// single one may come from a lagging replica.
+// maxFalseRejections is the number of times in a row that a store may wrongly reject a valid write before it is
+// considered incompatible. A single rejection may be caused by a lagging replica.
 const maxFalseRejections = 4
 
 // repeatRejected retries request while it returns errFalseRejection, up to maxFalseRejections attempts.
@@ -287,8 +287,8 @@ func (p *recordProbe) race(ctx context.Context, key string, old storage.Version)
 	case winners > 1:
 		return failed("%d of %d concurrent writers succeeded", winners, racers)
 	case winners == 0:
-		// Fail the check only if all writes were rejected, because a write with a different error may have blocked the
-		// others.
+		// No write succeeded. That is the store's fault only if it rejected all of them, since a write that failed with
+		// another error may have blocked the rest. Prefer to report such an error, which makes the outcome Unknown.
 		i := max(0, slices.IndexFunc(errs[:], func(err error) bool { return !errors.Is(err, errFalseRejection) }))
 		return unknown(fmt.Errorf("no writer succeeded: %w", errs[i]))
 	}

@@ -27,7 +27,7 @@ var (
 // entry is in the new file too.
 type compaction struct {
 	l *Log
-	// old is the view of the old log, which has been copied up to offset at.
+	// old is the view of the log being compacted, and at is the offset up to which it has been copied.
 	old *view
 	at  int64
 	// next is the view of the new file, and buf holds the bytes not yet written to it.
@@ -68,8 +68,8 @@ func (l *Log) Tidy() error {
 	return l.Compact()
 }
 
-// Compact immediately removes obsolete entries from the file. It does nothing if the log has a gap, that is, missing
-// entries with unknown keys.
+// Compact immediately removes obsolete entries from the file. It does nothing if the log has lost entries whose keys
+// are unknown.
 func (l *Log) Compact() error {
 	l.background.Wait()
 	if err := l.refresh(); err != nil {
@@ -108,7 +108,7 @@ func (l *Log) compact() error {
 		c.abandon()
 	}
 	if errors.Is(err, errBadEntry) {
-		// An entry was damaged after the view had read it, so read the log again.
+		// An entry has become corrupt since it was first read, so reload the log.
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return errors.Join(err, l.reload())
@@ -116,8 +116,8 @@ func (l *Log) compact() error {
 	return err
 }
 
-// rewrite replaces the log, after a failed sync, with a copy of all readable entries. These may
-// include writes whose outcome was reported as unknown. The lock and mu are held.
+// rewrite recovers from a failed sync by replacing the log with a copy of all readable entries. These may include
+// writes whose outcome was reported as unknown. The caller must hold the file lock and mu.
 func (l *Log) rewrite() error {
 	if err := l.reload(); err != nil {
 		return err
@@ -140,7 +140,7 @@ func (l *Log) rewrite() error {
 	return nil
 }
 
-// newCompaction opens the new file and checks that no other process writes it.
+// newCompaction opens the output file for a compaction, and checks that no other process is writing to it.
 func (l *Log) newCompaction(old *view) (*compaction, error) {
 	if old.damage.gap {
 		return nil, errGap
@@ -161,7 +161,8 @@ func (l *Log) newCompaction(old *view) (*compaction, error) {
 	return &compaction{l: l, old: old, at: logStart, next: newView(f, info, header)}, nil
 }
 
-// claim locks a file and checks that it has not been renamed or removed since it was opened.
+// claim locks the compaction output file f, and checks that it is still the file at path. It returns errCompacting if
+// another process holds the lock or has renamed or removed the file.
 func claim(f *os.File, path string) (os.FileInfo, error) {
 	if free, err := disk.TryLock(f); err != nil {
 		return nil, err
@@ -266,7 +267,7 @@ func (c *compaction) isLive(e scanned) (bool, error) {
 	return false, errBadEntry
 }
 
-// keepAll keeps every entry; damage is an error.
+// keepAll is a filter that keeps every entry. It returns an error for a damaged entry.
 func keepAll(e scanned) (bool, error) {
 	if e.kind != foundEntry {
 		return false, errBadEntry
@@ -274,7 +275,7 @@ func keepAll(e scanned) (bool, error) {
 	return true, nil
 }
 
-// copy copies the entries of the old log up to end for which keep returns true.
+// copy copies entries from the old log up to offset end, skipping those for which keep returns false.
 func (c *compaction) copy(end int64, keep func(scanned) (bool, error)) error {
 	s := &scanner{f: c.old.f, marks: c.old.header.marks, size: end}
 	for c.at < end && !c.l.queue.isClosed() {
@@ -316,8 +317,8 @@ func (c *compaction) flush(limit int) error {
 	return err
 }
 
-// finish copies the entries that were appended during the compaction, and replaces the log. The
-// lock is held.
+// finish copies the entries that were appended during the compaction, and replaces the log. The caller must hold the
+// file lock.
 func (c *compaction) finish() error {
 	l := c.l
 	noted, failedGeneration := l.notes.read()
@@ -344,8 +345,8 @@ func (c *compaction) finish() error {
 	return nil
 }
 
-// publish syncs the new file and renames it to the log. A damaged log is kept under another name,
-// because parts of it may be recoverable. The lock is held.
+// publish syncs the new file and renames it over the log. If the old log is damaged, it is kept under another name,
+// because parts of it may be recoverable. The caller must hold the file lock.
 func (c *compaction) publish() error {
 	l := c.l
 	v := c.next
@@ -374,8 +375,8 @@ func (c *compaction) publish() error {
 	return nil
 }
 
-// switchTo makes v, the view of the file that was just renamed, the current view and syncs the
-// folder. A failure is handled like a failed sync of the file. The lock and mu are held.
+// switchTo makes v the current view after its file has been renamed into place, and syncs the folder. A failure is
+// treated like a failed sync of the file. The caller must hold the file lock and mu.
 func (l *Log) switchTo(v *view) {
 	_ = disk.Unlock(v.f)
 	l.replace(v)

@@ -38,11 +38,11 @@ const (
 	maxEntrySize = entryFixed + storage.MaxKey + storage.MaxRecordSize
 )
 
-// entryKind is the effect of an entry on its key.
+// entryKind is the type of a log entry.
 type entryKind byte
 
 const (
-	// entryPut sets the body of the key.
+	// entryPut stores a new body for a key.
 	entryPut entryKind = 1
 	// entryDelete deletes the key.
 	entryDelete entryKind = 2
@@ -62,15 +62,15 @@ var (
 type logHeader struct {
 	// generation is incremented by each compaction.
 	generation uint64
-	// base is the sequence number up to which all entries had been synced when this file was
-	// renamed to become the log.
+	// base is the highest sequence number that had been synced when this file was renamed into place.
 	base uint64
-	// length is the size of the file at that time, in bytes.
+	// length is the size of the file in bytes when it was renamed into place.
 	length int64
 	marks  logMarks
 }
 
-// logMarks are the store's random byte sequences that start each entry and footer.
+// logMarks holds the random byte sequences that mark the start of each entry and each footer. They are unique to the
+// store.
 type logMarks struct {
 	entry, foot [markSize]byte
 }
@@ -154,13 +154,13 @@ func appendEntry(b []byte, m logMarks, h entryHeader, key string, body []byte) [
 	return appendFooter(b, m, footer{hash: hashKey(key), seq: h.seq, size: len(b) - start + entryFoot})
 }
 
-// headChecksum returns the checksum of an entry's head and key. b ends with the key.
+// headChecksum returns the checksum of an entry's header and key. The key must be at the end of b.
 func headChecksum(b []byte) uint64 {
 	return crc64nvme.Update(crc64nvme.Checksum(b[:entryHead-8]), b[entryHead:])
 }
 
-// decodeHead decodes the head of the entry at the start of b. need is the number of bytes required;
-// if b is shorter, ok is false.
+// decodeHead decodes the entry header at the start of b. need is the number of bytes required; if b is shorter, ok is
+// false.
 func decodeHead(b []byte, m logMarks) (h entryHeader, need int, ok bool) {
 	if len(b) < entryHead {
 		return h, entryHead, false

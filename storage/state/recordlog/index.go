@@ -11,7 +11,8 @@ import (
 // half a block on average, while more blocks mean more comparisons to find the right one.
 const blockSize = 256
 
-// blockGrowth is how many locations a full block grows by. Doubling it would leave a third of the memory unused.
+// blockGrowth is the number of slots added to a block when it is full. Doubling the capacity instead would leave a
+// third of the memory unused.
 const blockGrowth = 48
 
 // location is a key and the position of its newest entry.
@@ -22,7 +23,7 @@ type location struct {
 	size   uint32
 	// damaged is set if the entry's body cannot be read.
 	damaged bool
-	// seq and random form the version.
+	// seq and random together make up the record's version.
 	seq, random uint64
 }
 
@@ -73,8 +74,8 @@ func withAdjacentKeys(block []location) []location {
 	return block
 }
 
-// search returns the number of the block that contains key or would contain it, and the key's
-// position in that block. There is at least one block.
+// search returns the index of the block in which key belongs, and the key's position within that block. There must be
+// at least one block.
 func (k *index) search(key string) (block, at int, ok bool) {
 	block, found := slices.BinarySearchFunc(k.blocks, key, func(b []location, key string) int {
 		return strings.Compare(b[0].key, key)
@@ -127,8 +128,8 @@ func (k *index) set(s location) (old location, replaced bool) {
 	return location{}, false
 }
 
-// split divides a full block in two. If the new key is the block's last, as it is when keys are
-// added in order, only that key moves to the new block.
+// split divides a full block in two. If the new key sorts last in the block, as happens when keys are added in order,
+// the new block receives only that key.
 func (k *index) split(block, at int) {
 	b := k.blocks[block]
 	cut := len(b) / 2
@@ -157,7 +158,8 @@ func (k *index) remove(key string) (old location, ok bool) {
 	return old, true
 }
 
-// listKeys returns the results of convert for up to limit keys under prefix that sort after startAfter.
+// listKeys applies convert to up to limit keys that have the given prefix and sort after startAfter, and returns the
+// results.
 func listKeys[T any](k *index, prefix, startAfter string, limit int, convert func(location) T) (out []T) {
 	k.ascend(max(prefix, startAfter), func(s location) bool {
 		under := strings.HasPrefix(s.key, prefix)

@@ -5,20 +5,21 @@ import (
 	"os"
 )
 
-// notes are two counters in the lock file that all processes share; see read for their meaning. They are never synced:
-// after a power loss, a stale value is still valid, and a missing one only makes the next reader check more.
+// notes provides access to two counters that all processes share through the lock file. One records how much of the log
+// is synced, and the other records a failed sync; see read. They are never synced to disk: after a power loss, a stale
+// value is still valid, and a missing value only causes extra checks.
 type notes struct {
 	f *os.File
 }
 
-// Each note is a number and its complement, written in a single write.
+// Each counter is stored as a number followed by its complement, using a single write.
 const (
 	durableAt    = 0
 	syncFailedAt = 16
 	notesSize    = 32
 )
 
-// openNotes preallocates space for the notes, so that they can be written when the disk is full.
+// openNotes preallocates space for the shared counters, so that they can be updated even when the disk is full.
 func openNotes(f *os.File) (notes, error) {
 	_, err := f.WriteAt([]byte{0}, notesSize)
 	return notes{f}, err
@@ -33,13 +34,14 @@ func openNotes(f *os.File) (notes, error) {
 // on disk even if later syncs succeed, so no more of its entries are acknowledged.
 func (n notes) read() (durable, failedGeneration uint64) {
 	b := make([]byte, notesSize)
-	// A short file means that no note was written yet.
+	// Ignore the error: a short read means that the counters have not been written yet.
 	_, _ = n.f.ReadAt(b, 0)
 	return decodeNote(b[durableAt:]), decodeNote(b[syncFailedAt:])
 }
 
-// setDurable records that everything up to seq is synced, unless noted, the last value read, is already that high. If
-// two processes race, the lower value may win, which is still correct.
+// setDurable tells other processes that all entries up to seq are synced. It skips the write if noted, the value last
+// read from the lock file, already covers seq. If two processes race, the lower value may win, which is safe because it
+// only understates what is synced.
 func (n notes) setDurable(seq, noted uint64) error {
 	if seq <= noted {
 		return nil
@@ -47,7 +49,8 @@ func (n notes) setDurable(seq, noted uint64) error {
 	return n.write(durableAt, seq)
 }
 
-// setSyncFailed records the generation of a log whose sync failed, so that no more of its entries are acknowledged.
+// setSyncFailed records that a sync failed for the given generation of the log, so that no further writes to that file
+// are acknowledged.
 func (n notes) setSyncFailed(generation uint64) error { return n.write(syncFailedAt, generation) }
 
 func (n notes) write(at int64, value uint64) error {

@@ -10,7 +10,7 @@ import (
 	"godwit/storage/disk"
 )
 
-// peekStep is how many bytes PeekKeys reads before it checks its context again.
+// peekStep is the number of bytes that PeekKeys reads between checks for cancellation.
 const peekStep = 4 << 20
 
 // PeekKeys returns the keys of the log in the folder root, in order. It takes no lock, and creates

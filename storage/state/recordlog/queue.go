@@ -19,7 +19,7 @@ const (
 	opDelete
 	// opBarrier waits until a sequence number is durable, without writing.
 	opBarrier
-	// opRun runs a function while neither this process nor another one writes.
+	// opRun runs a function while writes from all processes are blocked.
 	opRun
 )
 
@@ -49,9 +49,9 @@ type queue struct {
 	mu sync.Mutex
 	// waiting is guarded by mu, as are the flags.
 	waiting []*op
-	// running is set while a goroutine executes operations, which it does until none are waiting.
+	// running is set while the worker goroutine is active. It exits when the queue is empty.
 	running bool
-	// busy is held while that goroutine executes a batch.
+	// busy is held while the worker goroutine executes a batch.
 	busy   sync.Mutex
 	closed bool
 }
@@ -81,7 +81,7 @@ func (l *Log) submit(ctx context.Context, o *op) error {
 	return o.err
 }
 
-// add queues o and reports whether the caller must start the goroutine.
+// add queues o and reports whether the caller must start the worker goroutine.
 func (q *queue) add(o *op) (start bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -129,7 +129,8 @@ func (q *queue) nextBatch() []*op {
 	return batch
 }
 
-// stopIfEmpty reports whether the queue is empty. If so, the goroutine must exit, and the next add starts a new one.
+// stopIfEmpty reports whether the queue is empty. If so, the worker goroutine must exit, and the next call to add
+// starts a new one.
 func (q *queue) stopIfEmpty() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

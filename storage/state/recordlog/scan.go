@@ -19,7 +19,7 @@ const (
 	foundEntry
 	// foundBadBody is an entry whose body is damaged.
 	foundBadBody
-	// foundBadHead is an entry of which only the footer is readable.
+	// foundBadHead is an entry whose header is damaged but whose footer is readable.
 	foundBadHead
 	// foundGap is a run of unreadable bytes, which may contain entries of unknown keys.
 	foundGap
@@ -56,7 +56,7 @@ func (e *scanned) body() []byte {
 type scanner struct {
 	f     io.ReaderAt
 	marks logMarks
-	// size is where the log ends, in bytes.
+	// size is the length of the log in bytes.
 	size int64
 	// buf holds the file's bytes starting at offset bufAt.
 	buf   []byte
@@ -66,7 +66,7 @@ type scanner struct {
 // scanChunk is the read size in bytes. It should fit in the CPU cache.
 const scanChunk = 256 << 10
 
-// bytes returns n bytes at off, fewer at the end of the log. They are valid until the next call.
+// bytes returns n bytes at offset off, or fewer if the log ends first. The result is valid until the next call.
 func (s *scanner) bytes(off int64, n int) ([]byte, error) {
 	n = int(min(int64(n), max(0, s.size-off)))
 	if from := off - s.bufAt; from >= 0 && from+int64(n) <= int64(len(s.buf)) {
@@ -86,7 +86,7 @@ func (s *scanner) bytes(off int64, n int) ([]byte, error) {
 	return s.buf[:min(n, got)], nil
 }
 
-// at reads the log at off.
+// at reads and classifies the data at offset off.
 func (s *scanner) at(off int64) (scanned, error) {
 	e, whole, err := s.entry(off)
 	if err != nil || whole || (e.kind == foundNothing && e.head.kind != 0) {
@@ -162,7 +162,7 @@ func (s *scanner) footerOf(off int64) (footer, bool, error) {
 	}
 }
 
-// resync returns the first entry at or after off whose head is readable.
+// resync returns the first entry at or after off that has a readable header.
 func (s *scanner) resync(off int64) (scanned, error) {
 	for {
 		at, err := s.find(s.marks.entry[:], off, s.size)
@@ -194,7 +194,8 @@ func (s *scanner) find(mark []byte, from, to int64) (int64, error) {
 	return -1, nil
 }
 
-// confirmed reports whether an entry after off records that everything up to seq had been synced.
+// confirmed reports whether the entries up to seq are known to have been synced. Each entry records the last sequence
+// number that was synced when it was written, so confirmed looks for such a record in the entries after off.
 func (s *scanner) confirmed(off int64, seq uint64) (bool, error) {
 	for {
 		e, err := s.resync(off)

@@ -13,25 +13,24 @@ import (
 	"godwit/storage/disk"
 )
 
-// Files of a log. The lock file is never removed, because two processes could then lock different
-// files with that name.
+// Names of the files that make up a log. The lock file is never removed, because two processes could then lock
+// different files with that name.
 const (
 	logName  = "records.log"
 	lockName = "lock"
-	// nextSuffix is added to the name of a log that a compaction writes.
+	// nextSuffix is appended to the log's name to form the name of a compaction's output file.
 	nextSuffix = ".new"
-	// damagedSuffix and a generation are added to the name of a damaged log
-	// that a compaction has replaced.
+	// damagedSuffix, followed by the generation number, is appended to the name of a damaged log when a compaction
+	// replaces it.
 	damagedSuffix = ".damaged-"
 )
 
-// minGarbage is how many bytes of obsolete entries a log may always have without being compacted.
-// It is small because every command reads the whole log, including those entries.
+// minGarbage is the total size in bytes of obsolete entries below which a log is not compacted. It is small because
+// every command reads the whole log, including obsolete entries.
 const minGarbage = 2 << 20
 
-// Log is a [storage.RecordStore] in one folder, which several processes of one machine may share.
-// It is created by [Open], and [Log.Close] closes its files. It runs no goroutine while there are
-// no writes.
+// Log is a [storage.RecordStore] kept in a single folder, which may be shared by several processes on the same machine.
+// Use [Open] to create a Log and [Log.Close] to close its files. It runs goroutines only while there are writes.
 type Log struct {
 	// root is the folder, and path is the log file in it.
 	root, path string
@@ -39,7 +38,7 @@ type Log struct {
 	notes      notes
 	sys        systemCalls
 	onFAT      bool
-	// minGarbage equals the constant minGarbage, except in tests, which lower it.
+	// minGarbage is the compaction threshold. Tests lower it from its default, the constant of the same name.
 	minGarbage int64
 
 	// mu guards view and its contents.
@@ -51,17 +50,18 @@ type Log struct {
 	durable atomic.Uint64
 
 	queue queue
-	// background waits for the running compaction, if any.
+	// background tracks the background compaction, if one is running.
 	background sync.WaitGroup
 	// compacting is set while a compaction runs.
 	compacting atomic.Bool
-	// retryAt is the amount of garbage in bytes at which a failed compaction is retried, or 0.
+	// retryAt delays the next attempt after a failed compaction, until obsolete entries take up this many bytes. It is
+	// 0 if there is no such delay.
 	retryAt atomic.Int64
 }
 
 var _ storage.RecordStore = (*Log)(nil)
 
-// systemCalls are the calls that make writes durable, replaced in tests.
+// systemCalls holds the system calls that make writes durable, so that tests can replace them.
 type systemCalls struct {
 	sync    func(*os.File) error
 	syncDir func(string) error
@@ -86,7 +86,7 @@ func realSystem() systemCalls {
 // header.
 func Open(root string) (*Log, error) { return openFolder(root, false) }
 
-// OpenOwn is like [Open] for a folder that no other machine uses, and therefore accepts network file systems.
+// OpenOwn is like [Open], but accepts network file systems. The folder must not be used by any other machine.
 func OpenOwn(root string) (*Log, error) { return openFolder(root, true) }
 
 func openFolder(root string, own bool) (*Log, error) {
@@ -130,7 +130,7 @@ func (l *Log) open(own bool) error {
 		}
 	}
 	removeAbandoned(l.path + nextSuffix)
-	// The folder may have just been created too.
+	// Sync the parent too, because the log's folder may have just been created.
 	if err := l.sys.syncDir(filepath.Dir(l.root)); err != nil {
 		return err
 	}
@@ -202,8 +202,8 @@ func (l *Log) write(ctx context.Context, o *op) (storage.Version, error) {
 	return o.version, nil
 }
 
-// Get implements [storage.RecordStore]. It returns ErrCorrupt if the record is damaged or may be
-// hidden by damage.
+// Get implements [storage.RecordStore]. It returns ErrCorrupt if the record is damaged, or if a damaged part of the log
+// may contain a newer entry for the key.
 func (l *Log) Get(ctx context.Context, key string) (storage.Record, error) {
 	if err := check(ctx, "get", key); err != nil {
 		return storage.Record{}, err

@@ -9,8 +9,8 @@ import (
 	"godwit/storage"
 )
 
-// view is one log file, together with the state that this process has read from it. The view's
-// owner must guard all fields except f, info, header and users.
+// view is an open log file, together with the state that this process has read from it. Access to all fields except f,
+// info, header and users must be synchronized by the view's owner.
 type view struct {
 	f      *os.File
 	info   os.FileInfo
@@ -24,13 +24,13 @@ type view struct {
 	unsorted unsortedKeys
 	// end is the offset up to which the file was read.
 	end int64
-	// seq is the newest sequence number up to end, and at least the header's base.
+	// seq is the highest sequence number read so far. It is never less than header.base.
 	seq uint64
 	// durable is the newest sequence number that the log itself records as synced.
 	durable uint64
 	// deleted is the sequence number of the newest deletion.
 	deleted uint64
-	// live is the length in bytes of all entries that are the newest of their key.
+	// live is the total size in bytes of the newest entry of each key.
 	live   int64
 	damage damage
 	// syncFailed is set if a sync of the file has failed.
@@ -40,17 +40,17 @@ type view struct {
 // damage describes acknowledged entries that have become unreadable. Keys whose newest entry may be among them are
 // reported as damaged, so that an older entry is never returned instead.
 type damage struct {
-	// hashes records the entries whose head is unreadable. It maps the hash of each entry's key to
-	// the entry's sequence number.
+	// hashes records the entries whose header is unreadable. It maps the hash of each entry's key to the entry's
+	// sequence number.
 	hashes map[uint64]uint64
-	// gap is set if entries with unknown keys are missing. They may belong to any key whose newest known entry has a
-	// sequence number of at most gapSeq.
+	// gap is set if entries were lost and their keys are unknown. Any key whose newest known entry has a sequence
+	// number of at most gapSeq may be affected.
 	gap    bool
 	gapSeq uint64
 	// tail is set if acknowledged entries are missing from the end of the log.
 	tail bool
-	// inFile is set if this file itself is damaged. It is false for a compacted log, which only contains entries that
-	// describe earlier damage.
+	// inFile is set if the current log file itself is corrupt. It is false after a compaction, when the file is intact
+	// and merely records earlier damage.
 	inFile bool
 }
 
@@ -67,8 +67,9 @@ func (d *damage) mayHide(key string, seq uint64) bool {
 	return ok && damaged > seq
 }
 
-// clearKey records that a key was deleted after its damaged entry, and returns that entry's sequence number. The hash
-// is kept, because the entry is still in the file.
+// clearKey is called when a key is deleted, and stops treating it as damaged. It returns the sequence number of the
+// key's damaged entry, or 0 if there is none. The hash stays in the map, because the damaged entry is still in the
+// file.
 func (d *damage) clearKey(key string) (seq uint64) {
 	if len(d.hashes) == 0 {
 		return 0
@@ -87,7 +88,7 @@ func (d *damage) addKey(hash, seq uint64) {
 	d.hashes[hash] = max(seq, d.hashes[hash])
 }
 
-// openView opens the log at path with a flag of [os.OpenFile], and reads its header.
+// openView opens the log at path, passing flag to [os.OpenFile], and reads its header.
 func openView(path string, flag int) (*view, error) {
 	f, err := os.OpenFile(path, flag, 0)
 	if err != nil {
@@ -120,7 +121,7 @@ func newView(f *os.File, info os.FileInfo, header logHeader) *view {
 	return v
 }
 
-// retain keeps f open until release.
+// retain keeps the file open until release is called.
 func (v *view) retain() *view {
 	v.users.Add(1)
 	return v
@@ -132,7 +133,7 @@ func (v *view) release() {
 	}
 }
 
-// isCurrent reports whether info describes the view's file and all of it was read.
+// isCurrent reports whether the view is up to date: info describes the same file, and the view has read all of it.
 func (v *view) isCurrent(info os.FileInfo) bool {
 	return os.SameFile(v.info, info) && info.Size() <= v.end
 }
@@ -150,9 +151,9 @@ func (v *view) readAll(size int64, noted uint64) error {
 	return err
 }
 
-// advance reads the log from v.end up to size. noted is the sequence number that was recorded as
-// synced before size was determined. advance stops at an incomplete entry that was never
-// acknowledged, which is a write in progress or a write interrupted by a crash.
+// advance reads the log from v.end up to size. noted is the last synced sequence number, which must be read before size
+// is determined. advance stops at an incomplete entry that was never acknowledged, that is, a write that is in progress
+// or was interrupted by a crash.
 func (v *view) advance(size int64, noted uint64) error {
 	v.durable = max(v.durable, noted)
 	s := &scanner{f: v.f, marks: v.header.marks, size: size}
@@ -179,8 +180,8 @@ func (v *view) advance(size int64, noted uint64) error {
 	return nil
 }
 
-// acknowledged reports whether e is part of the log: either e is valid, or it was synced and
-// damaged later.
+// acknowledged reports whether e counts as part of the log, rather than as the remains of an interrupted write. It does
+// if it is intact, or if it is known to have been synced before it was damaged.
 func (v *view) acknowledged(s *scanner, e scanned) (bool, error) {
 	seq := e.seq
 	switch e.kind {
@@ -242,7 +243,7 @@ func (v *view) apply(e scanned) {
 	}
 }
 
-// put makes s the newest entry of its key and returns the previous entry.
+// put makes s the newest entry for its key and returns the previous entry.
 func (v *view) put(s location) (old location, replaced bool) {
 	if v.unsorted != nil {
 		v.unsorted.add(s)
@@ -270,7 +271,7 @@ type state struct {
 	present bool
 	// kind is storage.ErrCorrupt when the key's newest entry is damaged.
 	kind storage.Kind
-	// removable is set if the damage is known to affect this key, so that deleting the key clears it.
+	// removable is set if the damage is known to belong to this key, in which case deleting the key clears the damage.
 	removable bool
 	// cause explains kind.
 	cause error

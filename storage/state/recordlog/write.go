@@ -18,8 +18,8 @@ var errSyncFailed = errors.New("failed to sync the record log")
 // drain executes operations until the queue is empty.
 func (l *Log) drain() {
 	for {
-		// A batch takes ten system calls, so yield first to let runnable goroutines add to it. They may also empty the
-		// queue or close the log.
+		// Each batch costs ten system calls, so yield first to let other goroutines add their operations to it. Check
+		// the queue afterwards, because they may instead have emptied it or closed the log.
 		runtime.Gosched()
 		if l.queue.stopIfEmpty() {
 			return
@@ -28,9 +28,9 @@ func (l *Log) drain() {
 	}
 }
 
-// runBatch executes the waiting operations. It appends their entries, unlocks the log, syncs and
-// then returns the outcomes, so that other processes can append while this one syncs. lockErr is
-// the outcome of locking the log.
+// runBatch executes the queued operations. It appends their entries and unlocks the log before syncing, so that other
+// processes can append during the sync, and then reports the outcomes. lockErr is the error from locking the log, if
+// any.
 func (l *Log) runBatch(lockErr error) {
 	l.queue.busy.Lock()
 	defer l.queue.busy.Unlock()
@@ -74,8 +74,8 @@ func (l *Log) runAll(batch []*op) {
 // maxSpare is the size in bytes of the largest batch whose buffers are reused.
 const maxSpare = 512 << 10
 
-// append determines the outcome of each operation and appends the entries. If it returns an error,
-// no outcome was determined. The lock is held.
+// append determines the outcome of each operation and appends the entries. If it returns an error, no outcome was
+// determined. The caller must hold the file lock.
 func (l *Log) append(batch []*op) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -99,8 +99,8 @@ func (l *Log) append(batch []*op) error {
 	return nil
 }
 
-// prepare prepares the log for appending: it reads what other processes have appended, replaces a
-// file whose sync has failed, and truncates an incomplete entry. The lock and mu are held.
+// prepare gets the log ready for appending: it reads what other processes have appended, replaces the file if a sync
+// has failed, and truncates any incomplete entry. The caller must hold the file lock and mu.
 func (l *Log) prepare() error {
 	durable, failedGeneration := l.notes.read()
 	if err := l.catchUp(durable); err != nil {
@@ -151,8 +151,8 @@ func (l *Log) refresh() error {
 	return l.catchUp(durable)
 }
 
-// catchUp reads new entries, from the end of the view's file or from a file that has replaced it.
-// noted is the sequence number that was recorded as synced before the call. mu is held.
+// catchUp reads new entries, either from the end of the current file or from a file that has replaced it. noted is the
+// last synced sequence number, as read before the call. The caller must hold mu.
 func (l *Log) catchUp(noted uint64) error {
 	info, err := l.stat()
 	if err != nil {
@@ -173,8 +173,8 @@ func (l *Log) catchUp(noted uint64) error {
 // reload reads the log from its beginning. It syncs the folder first, because the process that
 // renamed the file may have died before doing so. mu is held.
 func (l *Log) reload() error {
-	// Read the note before opening the log. A note that is read later may describe a newer file
-	// that has replaced the opened one.
+	// Read the shared sync counter before opening the log. If it were read afterwards, it might refer to a newer file
+	// that has replaced the one just opened.
 	noted, _ := l.notes.read()
 	v, err := openView(l.path, os.O_RDWR)
 	if err != nil {
@@ -217,7 +217,7 @@ func (l *Log) markDurable(seq uint64) {
 // appender collects the entries of one batch.
 type appender struct {
 	view *view
-	// durable is written into each entry.
+	// durable is the last synced sequence number, which is recorded in each new entry.
 	durable uint64
 	// deleted is the value of view.deleted before the batch.
 	deleted uint64
@@ -226,12 +226,12 @@ type appender struct {
 	batch   []*op
 }
 
-// undo reverts the change of one key.
+// undo holds the information needed to revert a change to one key.
 type undo struct {
 	key      string
 	old      location
 	replaced bool
-	// damaged is the sequence number of the damaged entry that a deletion has cleared, or 0.
+	// damaged is the sequence number of the damaged entry that was cleared by a deletion, or 0.
 	damaged uint64
 	// seq is the sequence number of the entry, and end is the offset of its end in the buffer.
 	seq uint64
@@ -398,8 +398,9 @@ func (l *Log) makeDurable(batch []*op) {
 func (l *Log) sync(v *view, upto uint64) error {
 	var err error
 	if l.onFAT {
-		// Linux syncs a file's size before the allocation table, so a power failure could leave the log longer than its
-		// clusters and unreadable. Syncing any other file beforehand writes the table first.
+		// On FAT, Linux syncs a file's size before the allocation table, so a power failure could leave the log with a
+		// size that exceeds its allocated clusters, making it unreadable. Syncing another file first forces the table
+		// to be written.
 		err = l.sys.sync(l.lock)
 	}
 	if err == nil {
@@ -414,16 +415,16 @@ func (l *Log) sync(v *view, upto uint64) error {
 		return err
 	}
 	l.markDurable(upto)
-	// A missing note is harmless: other processes just sync once more.
+	// Ignore the error: if the shared counter is not updated, other processes just perform an extra sync.
 	_ = l.notes.setDurable(upto, durable)
 	return nil
 }
 
-// markSyncFailed prevents all processes from acknowledging entries in v's file.
+// markSyncFailed prevents any process from acknowledging further writes to v's file.
 func (l *Log) markSyncFailed(v *view) {
 	l.mu.Lock()
 	v.syncFailed = true
 	l.mu.Unlock()
-	// If the note cannot be written, at least this process knows about the failed sync.
+	// If the failure cannot be recorded in the lock file, at least this process knows about it.
 	_ = l.notes.setSyncFailed(v.header.generation)
 }

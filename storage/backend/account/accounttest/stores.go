@@ -12,14 +12,15 @@ import (
 	"godwit/storage/backend/gcs/gcstest"
 )
 
-// Schemes are the schemes that [New] knows.
+// Schemes lists the URL schemes supported by [New].
 var Schemes = []string{"az", "gs"}
 
-// Store is a fake with one bucket. The argument server is the URL at which the caller serves it.
+// Store is a fake object store with a single bucket. In its methods, server is the URL at which the test serves the
+// store.
 type Store interface {
 	http.Handler
 	Provider() account.Provider
-	// Settings have the endpoint, and a secret that the fake accepts.
+	// Settings returns the fake's endpoint and a secret that it accepts.
 	Settings(server string) account.Settings
 	// Variable returns an environment variable that gives access to the fake.
 	Variable(server string) (name, value string)
@@ -30,7 +31,7 @@ type Store interface {
 	Keys() []string
 }
 
-// Object is what a Store has under a key.
+// Object holds the content and metadata of an object in a Store.
 type Object struct {
 	Data                      []byte
 	ContentType, StorageClass string

@@ -9,7 +9,7 @@ import (
 	"godwit/storage/backend/backendtest"
 )
 
-// Azurite is the program of the emulator.
+// Azurite is the name of the emulator's executable.
 const Azurite = "azurite-blob"
 
 // AzuriteArgs returns the arguments for an emulator on loopback that keeps its data in a folder and sends no telemetry.
@@ -17,8 +17,8 @@ func AzuriteArgs(port, folder string) []string {
 	return []string{"--blobHost", "127.0.0.1", "--blobPort", port, "--location", folder, "--disableTelemetry"}
 }
 
-// StartAzurite runs the emulator with a container until the test ends, and returns its endpoint. It skips the test if
-// the program is missing.
+// StartAzurite starts the emulator, creates a container, and returns the endpoint. The emulator is stopped when the
+// test ends. The test is skipped if the emulator is not installed.
 func StartAzurite(t *testing.T, containerName string) (endpoint string) {
 	t.Helper()
 	if _, err := exec.LookPath(Azurite); err != nil {

@@ -21,29 +21,30 @@ import (
 	"time"
 )
 
-// The published account of Microsoft's emulators, which the fake has too.
+// The well-known account name and key of Microsoft's storage emulators. The fake accepts them too.
 const (
 	Account = "devstoreaccount1"
 	Key     = "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw=="
 )
 
-// ConnectionString returns the secret for an endpoint, which is the URL of a server, a slash and Account.
+// ConnectionString returns an Azure connection string for endpoint, which is the server URL followed by a slash and
+// Account.
 func ConnectionString(endpoint string) string {
 	return "AccountName=" + Account + ";AccountKey=" + Key + ";BlobEndpoint=" + endpoint
 }
 
-// Fake is an http.Handler with one storage account in memory. It checks shared keys, conditions, checksums, block ids
-// and the names of metadata. Of a SAS it checks only the permissions. It holds no lock during I/O, so it works in
-// virtual time. The zero value has no containers. The name of a blob is "container/key".
+// Fake is an http.Handler that implements an in-memory Azure storage account. It validates Shared Key signatures,
+// preconditions, checksums, block IDs and metadata names. For a SAS, it checks only the permissions. It holds no locks
+// during I/O, so it works in virtual time. The zero value has no containers. Blob names have the form "container/key".
 type Fake struct {
 	// Endpoint is set by Start.
 	Endpoint string
-	// Hierarchical gives the account real folders, and their order in listings. PageSize, if not 0, limits the
-	// entries of a page. Both are set before the first request.
+	// Hierarchical enables a hierarchical namespace, with real folders and the corresponding listing order. PageSize,
+	// if non-zero, limits the number of entries per listing page. Both must be set before the first request.
 	Hierarchical bool
 	PageSize     int
-	// NewestVersion, if not "", is the last version of the API that the server knows. MaxBlocks, if not 0, lowers
-	// the limit for the uncommitted blocks of a name.
+	// NewestVersion, if set, is the newest API version that the server supports. MaxBlocks, if non-zero, lowers the
+	// limit on uncommitted blocks per blob.
 	NewestVersion string
 	MaxBlocks     int
 
@@ -53,9 +54,9 @@ type Fake struct {
 	serial     int
 	containers []string
 	blobs      map[string]*stored
-	// staged has the uncommitted blocks of each name by id.
+	// staged holds the uncommitted blocks, indexed by blob name and block ID.
 	staged map[string]map[string][]byte
-	// scopes has the encryption scope of each name's last uncommitted block.
+	// scopes maps each blob name to the encryption scope of its most recent uncommitted block.
 	scopes map[string]string
 }
 
@@ -64,7 +65,8 @@ type Blob struct {
 	Data   []byte
 	Header http.Header
 	Tags   url.Values
-	// Spellings has the names of metadata that are not in lower case. Only a fake from [Start] sees those of a request.
+	// Spellings lists the metadata names that contain uppercase letters. They are captured from requests only if the
+	// fake was created by [Start].
 	Spellings []string
 }
 
@@ -83,7 +85,7 @@ const (
 	scopeHeader  = "X-Ms-Encryption-Scope"
 )
 
-// Start serves a fake with some containers on loopback until the test ends.
+// Start serves a fake with the given containers on a loopback address until the test ends.
 func Start(tb testing.TB, containers ...string) *Fake {
 	tb.Helper()
 	f := &Fake{}
@@ -99,7 +101,7 @@ func Start(tb testing.TB, containers ...string) *Fake {
 // Token returns the bearer token that the fake accepts.
 func (f *Fake) Token() string { return fmt.Sprint("fake-token-", f.revocations.Load()) }
 
-// RevokeTokens changes the result of [Fake.Token].
+// RevokeTokens invalidates all existing tokens. [Fake.Token] returns a new one afterwards.
 func (f *Fake) RevokeTokens() { f.revocations.Add(1) }
 
 // CreateContainers adds containers.
@@ -114,7 +116,8 @@ func (f *Fake) CreateContainers(names ...string) {
 	f.containers = append(f.containers, names...)
 }
 
-// Put stores a blob in an existing container, with its MD5 unless the header, which may be nil, has one.
+// Put stores a blob in an existing container. It computes the Content-MD5 header unless b.Header, which may be nil,
+// already has one.
 func (f *Fake) Put(name string, b Blob) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -149,7 +152,7 @@ func (f *Fake) Names() []string {
 	return slices.Sorted(maps.Keys(f.blobs))
 }
 
-// store adds a new version, and discards the uncommitted blocks. The caller holds the lock.
+// store saves s as the new version of the named blob and discards its uncommitted blocks. The caller must hold f.mu.
 func (f *Fake) store(name string, s *stored) {
 	f.serial++
 	s.Header.Set("Etag", fmt.Sprintf(`"0x8D%013X"`, f.serial))

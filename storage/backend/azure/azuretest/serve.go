@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// call is a request with its body.
+// call is an incoming request together with its parsed blob name, query and body.
 type call struct {
 	*http.Request
 	name  string
@@ -66,8 +66,8 @@ func nameOf(u *url.URL) string {
 	return strings.TrimPrefix(strings.TrimPrefix(u.Path, "/"+Account), "/")
 }
 
-// checkVersion returns nil if the server knows the version of the request. As with Azure Stack Hub, only the body
-// of the refusal has a code.
+// checkVersion returns an error response if the request's API version is not supported, and nil otherwise. As on Azure
+// Stack Hub, the error code appears only in the response body.
 func (f *Fake) checkVersion(c call) *response {
 	if f.NewestVersion == "" || c.Header.Get("X-Ms-Version") <= f.NewestVersion {
 		return nil
@@ -99,7 +99,7 @@ func (f *Fake) authorize(c call) *response {
 	return refuse(http.StatusForbidden, "AuthenticationFailed")
 }
 
-// signature computes the signature of the scheme Shared Key.
+// signature computes the request's Shared Key signature.
 func (c call) signature() string {
 	lines := []string{c.Method}
 	for name := range strings.FieldsSeq("Content-Encoding Content-Language Content-Length Content-MD5 Content-Type Date " +

@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 )
 
-// Azure keeps the case of the names of metadata. Package net/http changes it, so the fake reads the names from the
-// connection.
+// Azure preserves the case of metadata names, but net/http canonicalizes header names, so the fake reads them directly
+// from the connection.
 
-// spelling returns the name of metadata as it was stored.
+// spelling returns a metadata name in its original case.
 func (b *Blob) spelling(name string) string {
 	for _, spelled := range b.Spellings {
 		if strings.EqualFold(spelled, name) {
@@ -23,7 +23,7 @@ func (b *Blob) spelling(name string) string {
 	return strings.ToLower(name)
 }
 
-// spellings returns the names of the request's metadata that are not in lower case.
+// spellings returns the metadata names in the request that contain uppercase letters.
 func (c call) spellings() []string {
 	conn, ok := c.Context().Value(connKey{}).(*watchedConn)
 	if !ok {
@@ -52,7 +52,8 @@ func (l watchedListener) Accept() (net.Conn, error) {
 	return &watchedConn{Conn: conn}, nil
 }
 
-// watchedConn remembers the names in its last PUT, whose header arrives with one read.
+// watchedConn records the mixed-case metadata names of the last PUT request on a connection. It assumes that the
+// request header arrives in a single read.
 type watchedConn struct {
 	net.Conn
 	names atomic.Value
@@ -62,7 +63,7 @@ var nameWithCapitals = regexp.MustCompile(`\nx-ms-meta-(\w*[A-Z]\w*):`)
 
 func (c *watchedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	// The server may have read the first byte of the request on its own.
+	// Also match "UT ", because net/http may have already read the first byte of the request separately.
 	if first, _, _ := bytes.Cut(p[:n], []byte("/")); string(first) == "PUT " || string(first) == "UT " {
 		var names []string
 		for _, match := range nameWithCapitals.FindAllSubmatch(p[:n], -1) {

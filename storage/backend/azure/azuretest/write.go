@@ -23,7 +23,8 @@ type block struct {
 
 var identifier = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 
-// checkConditions returns nil if a write may change the blob.
+// checkConditions evaluates the If-Match and If-None-Match headers of a write. It returns an error response, or nil if
+// the write may proceed.
 func (f *Fake) checkConditions(c call) *response {
 	s := f.blobs[c.name]
 	if etag := c.Header.Get("If-Match"); etag != "" && (s == nil || etag != s.Header.Get("Etag")) {
@@ -35,7 +36,8 @@ func (f *Fake) checkConditions(c call) *response {
 	return nil
 }
 
-// checkContent returns nil if the body has the checksums in the header.
+// checkContent returns an error response if the body does not match the checksums in the request header, and nil
+// otherwise.
 func (c call) checkContent() *response {
 	if sum := cmp.Or(c.Header.Get("Content-Md5"), c.Header.Get("X-Ms-Source-Content-Md5")); sum != "" && sum != md5Of(c.body) {
 		return refuse(http.StatusBadRequest, "Md5Mismatch")
@@ -47,7 +49,7 @@ func (c call) checkContent() *response {
 	return nil
 }
 
-// publish stores a blob with the properties and the metadata of a request.
+// publish commits a blob using the properties and metadata from the request.
 func (f *Fake) publish(c call, s *stored, status int) *response {
 	if refusal := f.checkConditions(c); refusal != nil {
 		return refusal

@@ -13,11 +13,11 @@ type Listing struct {
 	// Send handles LIST with the given argument. It returns the content to send on the data
 	// connection, and the final reply. If the reply is "", the control connection is closed.
 	Send func(argument string) (content, reply string)
-	// Facts, if not "", is the content of the response to MLSD.
+	// Facts, if not empty, is the listing sent in response to MLSD.
 	Facts string
 }
 
-// browse executes a folder command.
+// browse handles a directory navigation or listing command.
 func (v *visit) browse(command, argument string) {
 	switch command {
 	case "PWD":

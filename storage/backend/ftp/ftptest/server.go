@@ -18,30 +18,31 @@ import (
 	"godwit/internal/faulttest"
 )
 
-// User and Password are the login of every Server.
+// User and Password are the credentials that every Server accepts.
 const (
 	User     = "bob"
 	Password = "sesame"
 )
 
-// Server serves a folder to one user. The test fails if Refuse, Sending or [Server.Rewrite] is set and has no effect.
+// Server is an FTP server that serves a folder to a single user. The test fails if a Refuse, Sending or
+// [Server.Rewrite] hook is installed but never takes effect.
 type Server struct {
 	// Addr is host:port.
 	Addr string
 	// Accepted counts control connections.
 	Accepted atomic.Int32
-	// Listing is set before the server is used.
+	// Listing must be set before the server is used.
 	Listing Listing
-	// Moved counts the bytes of files that were sent.
+	// Moved is the total number of file bytes sent to clients.
 	Moved atomic.Int64
 	// NoRest makes the server reject REST as unknown. PasvHost, if not "", is the comma-separated
 	// address that the server announces for data connections. Set both before the server is used.
 	NoRest   bool
 	PasvHost string
-	// Stored counts the bytes of files that were received.
+	// Stored is the total number of file bytes received from clients.
 	Stored atomic.Int64
-	// Refuse, if not nil, returns the reply with which to refuse a command, or "" to execute the
-	// command. Set it before the server is used.
+	// Refuse, if not nil, returns an error reply for a command, or "" to let the command run. It must be set before the
+	// server is used.
 	Refuse func(command, argument string) string
 	// Sending, if not nil, wraps the data connection on which a file is sent. Set it before the
 	// server is used.
@@ -57,13 +58,13 @@ type Server struct {
 	served   sync.WaitGroup
 }
 
-// New serves a folder until the test ends.
+// New starts a server for the given folder and stops it when the test ends.
 func New(t testing.TB, dir string) *Server {
 	t.Helper()
 	return NewOn(t, dir, func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) })
 }
 
-// NewOn is like New, but opens its ports with listen, for example in a simulated network.
+// NewOn is like New, but uses the given listen function, which allows running on a simulated network.
 func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, error)) *Server {
 	t.Helper()
 	listener, err := listen("127.0.0.1:0")
@@ -82,13 +83,13 @@ func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, err
 	return s
 }
 
-// Rewrite makes the server pass each reply through change, including the greeting.
+// Rewrite installs a function that can modify each reply, including the greeting, before it is sent.
 func (s *Server) Rewrite(change func(reply string) string) {
 	s.hits.Expect(change)
 	s.rewrite.Store(&change)
 }
 
-// Cut breaks all control connections.
+// Cut closes all control connections.
 func (s *Server) Cut() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,7 +119,7 @@ func (s *Server) accept() {
 	}
 }
 
-// visit is one control connection.
+// visit holds the state of a single control connection.
 type visit struct {
 	server *Server
 	text   *textproto.Conn
@@ -128,7 +129,7 @@ type visit struct {
 	in     bool
 	offset int64
 	data   net.Listener
-	// renamed is the argument of RNFR.
+	// renamed is the source path of a pending rename, as given by RNFR.
 	renamed string
 }
 
@@ -285,7 +286,7 @@ func (v *visit) send(name string) {
 	v.say("226 done")
 }
 
-// counted counts the bytes written.
+// counted is an io.Writer that counts the bytes written to it.
 type counted struct {
 	io.Writer
 	n *atomic.Int64

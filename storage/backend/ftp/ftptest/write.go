@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// change executes a command that changes files, and reports whether the command is of that kind.
+// change executes command if it is one that modifies files, and reports whether it was.
 func (v *visit) change(command, argument string) bool {
 	name := v.path(argument)
 	switch command {

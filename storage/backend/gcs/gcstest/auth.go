@@ -16,7 +16,7 @@ import (
 	"sync"
 )
 
-// The service account that every Fake knows.
+// The project and email address of the service account that every Fake accepts.
 const (
 	Project = "test-project"
 	Email   = "robot@test-project.example"
@@ -35,7 +35,7 @@ func newKey() *rsa.PrivateKey {
 // Secret returns the JSON key of the service account. Its token URL is at f.URL.
 func (f *Fake) Secret() string { return f.keyFile(accountKey()) }
 
-// WrongSecret is like Secret, with a private key that the account does not have.
+// WrongSecret is like Secret, but the private key does not belong to the service account.
 func (f *Fake) WrongSecret() string { return f.keyFile(newKey()) }
 
 func (f *Fake) keyFile(key *rsa.PrivateKey) string {
@@ -49,7 +49,7 @@ func (f *Fake) keyFile(key *rsa.PrivateKey) string {
 	return string(file)
 }
 
-// isSigned reports whether the service account has signed a JSON Web Token.
+// isSigned reports whether a JSON Web Token was signed by the service account.
 func isSigned(token string) bool {
 	dot := strings.LastIndexByte(token, '.')
 	signature, err := base64.RawURLEncoding.DecodeString(token[dot+1:])
@@ -60,7 +60,7 @@ func isSigned(token string) bool {
 	return rsa.VerifyPKCS1v15(&accountKey().PublicKey, crypto.SHA256, sum[:], signature) == nil
 }
 
-// RevokeTokens makes the access tokens that the Fake has issued invalid before they expire.
+// RevokeTokens invalidates all access tokens issued so far.
 func (f *Fake) RevokeTokens() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -75,7 +75,7 @@ func (c *call) hasWrongToken() bool {
 	return found && token != c.currentToken() && !isSigned(token)
 }
 
-// issueToken exchanges an assertion for an access token.
+// issueToken exchanges a signed JWT assertion for an access token.
 func (c *call) issueToken(assertion string) reply {
 	if !isSigned(assertion) {
 		return replyJSON(http.StatusBadRequest, fields{"error": "invalid_grant", "error_description": "Invalid JWT Signature."})
@@ -83,7 +83,7 @@ func (c *call) issueToken(assertion string) reply {
 	return replyJSON(http.StatusOK, fields{"access_token": c.currentToken(), "token_type": "Bearer", "expires_in": 3600})
 }
 
-// admit returns the refusal of an action on the objects of a bucket, or nil.
+// admit returns an error response if the caller may not perform action on the bucket's objects, and nil otherwise.
 func (c *call) admit(bucket, action string) reply {
 	b := c.buckets[bucket]
 	permission := "storage.objects." + action

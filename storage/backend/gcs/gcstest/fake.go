@@ -16,13 +16,14 @@ import (
 	"time"
 )
 
-// Fake is the server, an [net/http.Handler]. Set its fields before the first request.
+// Fake is a fake Cloud Storage server that implements [net/http.Handler]. Its fields must be set before the first
+// request.
 type Fake struct {
-	// URL is the endpoint, if the Fake comes from [Start].
+	// URL is the server's base URL. It is set by [Start].
 	URL string
-	// PageSize is the number of entries in a page of a listing.
+	// PageSize is the number of entries per page in listings.
 	PageSize int
-	// MaxChunk, if not 0, is how many new bytes of a request an upload keeps.
+	// MaxChunk, if nonzero, limits how many new bytes a resumable upload stores from each request.
 	MaxChunk int
 	// MetadataWithMedia makes the JSON API send metadata with the content, as the XML API does.
 	MetadataWithMedia bool
@@ -31,26 +32,26 @@ type Fake struct {
 	buckets    map[string]*bucket
 	sessions   map[string]*uploadSession
 	generation int64
-	// revocations counts the calls of RevokeTokens.
+	// revocations is the number of calls to RevokeTokens.
 	revocations int
 }
 
-// Policy says who may use a bucket. The zero value admits everyone.
+// Policy controls access to a bucket. The zero value allows everyone.
 type Policy struct {
-	// Private admits only the account of [Secret].
+	// Private restricts access to the service account identified by [Secret].
 	Private bool
-	// Denied has the permissions that nobody has, such as "storage.objects.list".
+	// Denied lists permissions that are denied to all callers, such as "storage.objects.list".
 	Denied        []string
 	RequesterPays bool
 }
 
 type bucket struct {
 	Policy
-	// objects are replaced, never changed.
+	// objects holds immutable values; an update replaces the whole object.
 	objects map[string]*Object
 }
 
-// Object is an object with its resource.
+// Object holds an object's data and its metadata as represented in the JSON API.
 type Object struct {
 	Data               []byte            `json:"-"`
 	Name               string            `json:"name"`
@@ -73,7 +74,7 @@ type Object struct {
 	Metadata           map[string]string `json:"metadata,omitempty"`
 }
 
-// New returns a Fake with buckets that admit everyone.
+// New returns a Fake with the given buckets, which are open to everyone.
 func New(buckets ...string) *Fake {
 	f := &Fake{PageSize: 1000, buckets: map[string]*bucket{}, sessions: map[string]*uploadSession{}, generation: 1e15}
 	for _, name := range buckets {
@@ -82,7 +83,7 @@ func New(buckets ...string) *Fake {
 	return f
 }
 
-// Start is like New, and serves on 127.0.0.1 until the test ends.
+// Start is like New, but also serves the Fake on 127.0.0.1 until the test ends.
 func Start(t testing.TB, buckets ...string) *Fake {
 	f := New(buckets...)
 	server := httptest.NewServer(f)
@@ -101,8 +102,8 @@ func (f *Fake) SetBucket(name string, p Policy) {
 	f.buckets[name].Policy = p
 }
 
-// Put stores an object in an existing bucket. It sets the generation, the size and the checksums. An object
-// with TimeCreated is as old as that, and its metadata has just changed.
+// Put stores an object in an existing bucket, filling in its generation, size and checksums. If o.TimeCreated is set,
+// it is preserved, and the object appears to have just had its metadata updated.
 func (f *Fake) Put(bucket, key string, o Object) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -131,7 +132,7 @@ func checksum(data []byte) string {
 	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, sum))
 }
 
-// Get returns an object of an existing bucket.
+// Get returns the named object. The bucket must exist.
 func (f *Fake) Get(bucket, key string) (o Object, exists bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -167,7 +168,7 @@ func (f *Fake) Uploads() (n int) {
 	return n
 }
 
-// ExpireUploads forgets all uploads, as the service does after a week.
+// ExpireUploads discards all unfinished uploads, as the real service does after a week.
 func (f *Fake) ExpireUploads() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// resource returns an object as the JSON API shows it.
+// resource returns the JSON API representation of an object.
 func (c *call) resource(o *Object) Object {
 	shown := *o
 	shown.Data = nil // a session keeps its last reply
@@ -78,7 +78,8 @@ func getXML(o *Object) reply {
 	}
 }
 
-// verbatim sends a reply with all its headers, as the service does. Package net/http would drop invalid names.
+// verbatim wraps a reply so that its headers are sent unmodified, as the real service does. Package net/http would drop
+// headers with invalid names.
 func verbatim(send reply) reply {
 	return func(w http.ResponseWriter, r *http.Request) {
 		resp := httptest.NewRecorder()

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// call is a request that has arrived completely. Its methods run under the lock.
+// call is a request whose body has been fully read. Its methods run with the Fake's lock held.
 type call struct {
 	*Fake
 	method, origin string
@@ -18,7 +18,7 @@ type call struct {
 	body           []byte
 }
 
-// reply writes a response after the lock is released.
+// reply is a function that writes a response. It is called after the Fake's lock is released.
 type reply = http.HandlerFunc
 
 type fields = map[string]any
@@ -99,7 +99,8 @@ func (c *call) route(path string) reply {
 	return refuse(http.StatusNotImplemented, "notImplemented", "The fake lacks this request.")
 }
 
-// find returns the object with a name, which is a bucket and a key, or a refusal. The generation may be "".
+// find returns the named object or an error response. name holds the bucket and the key. An empty generation matches
+// any generation.
 func (c *call) find(name []string, action, generation string) (*Object, reply) {
 	if refusal := c.admit(name[0], action); refusal != nil {
 		return nil, refusal
@@ -111,7 +112,7 @@ func (c *call) find(name []string, action, generation string) (*Object, reply) {
 	return o, nil
 }
 
-// with calls do for an object that meets the conditions of the request.
+// with looks up an object and calls do with it if the request's preconditions hold.
 func (c *call) with(name []string, action string, do func(*Object) reply) reply {
 	o, refusal := c.find(name, action, c.query.Get("generation"))
 	if refusal == nil {

@@ -19,7 +19,7 @@ const (
 type uploadSession struct {
 	Object
 	conditions url.Values
-	// outcome is the reply to all requests after the end, and nil before.
+	// outcome is nil while the upload is in progress. Afterwards it is the response to every further request.
 	outcome reply
 }
 

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// rewriteStep is the size in bytes above which a copy needs a second request.
+// rewriteStep is the size in bytes of the largest object that the fake copies in one rewrite request. Larger objects
+// take two requests.
 const rewriteStep = 1 << 20
 
 func (c *call) insert(bucket string) reply {
@@ -43,7 +44,7 @@ func (c *call) insert(bucket string) reply {
 	return c.publish(o, c.query)
 }
 
-// keyVersion returns the version of the KMS key that a parameter names, or "" if it is missing.
+// keyVersion returns the version name of the KMS key in the given query parameter, or "" if the parameter is absent.
 func (c *call) keyVersion(parameter string) string {
 	if !c.query.Has(parameter) {
 		return ""
@@ -71,7 +72,8 @@ func (c *call) parseMultipart(o *Object) error {
 	return json.Unmarshal(parts[0], o)
 }
 
-// mayStore returns the refusal of a new object under the conditions of a query, or nil.
+// mayStore returns an error response if the query's preconditions or the bucket's policy prevent storing o, and nil
+// otherwise.
 func (c *call) mayStore(o Object, query url.Values) reply {
 	old := c.buckets[o.Bucket].objects[o.Name]
 	if refusal := checkCondition(old, query); refusal != nil || old == nil {

@@ -26,35 +26,36 @@ import (
 )
 
 const (
-	// Model is the model repository of a Hub.
+	// Model is the name of the fake hub's model repository.
 	Model = "Org/model"
-	// Dataset is the other repository. Both have the same files.
+	// Dataset is the name of the fake hub's dataset repository. It contains the same files as Model.
 	Dataset = "Org/data"
 	// Token is the only token that a Hub accepts.
 	Token = "hf_test_token"
-	// LFSSize is the minimum size of the files that are in LFS and come from the CDN.
+	// LFSSize is the minimum size in bytes of files that are stored in Git LFS and served by the CDN.
 	LFSSize = 1000
 	// pageSize is small, so that most listings have several pages.
 	pageSize = 3
 )
 
-// Faults are the ways in which a Hub refuses or misbehaves.
+// Faults configures a Hub to reject requests or misbehave.
 type Faults struct {
 	// Private repositories are invisible without the token. Gated ones can be listed, but not read.
 	Private, Gated bool
-	// Damaged files have a wrong last byte.
+	// Damaged corrupts the last byte of each file.
 	Damaged bool
-	// NoHashes omits the hashes from the responses for files.
+	// NoHashes omits file hashes from download responses.
 	NoHashes bool
-	// NoOpenRanges makes the CDN refuse requests without a bounded range.
+	// NoOpenRanges makes the CDN reject requests that do not have a Range header with an end offset.
 	NoOpenRanges bool
-	// CutAfter, if not 0, is the offset at which the content of files cannot be read further.
+	// CutAfter, if nonzero, makes file downloads fail at this offset.
 	CutAfter int
-	// Before, if not nil, is called first for each request to the hub, and returns true if it has responded.
+	// Before, if not nil, is called before the hub handles each request. It returns true if it has written the response
+	// itself.
 	Before func(http.ResponseWriter, *http.Request) bool
 }
 
-// Hub is a running hub.
+// Hub is a running fake Hugging Face Hub server.
 type Hub struct {
 	// URL is the endpoint.
 	URL  string
@@ -85,7 +86,8 @@ func New(t testing.TB) *Hub {
 	return NewOn(t, start, start)
 }
 
-// NewOn is like [New], with functions that start the servers of the hub and of the CDN, and return their URLs.
+// NewOn is like [New], but uses the given functions to start the hub and CDN servers. Each function returns its
+// server's URL.
 func NewOn(t testing.TB, startHub, startCDN func(http.Handler) string) *Hub {
 	h := &Hub{hits: faulttest.For(t), commits: map[string]map[string]file{}, blobs: map[string][]byte{}}
 	h.Commit(nil)
@@ -105,7 +107,8 @@ const (
 	cutFault     = "CutAfter of the hub"
 )
 
-// Set replaces the faults. The test fails if Damaged, CutAfter or Before is set and never applies.
+// Set replaces the hub's fault configuration. The test fails if Damaged, CutAfter or Before is set but never takes
+// effect.
 func (h *Hub) Set(f Faults) {
 	h.hits.Expect(f.Before)
 	if f.Damaged {
@@ -119,7 +122,7 @@ func (h *Hub) Set(f Faults) {
 	h.faults = f
 }
 
-// Commit adds or replaces files on the branch main, and returns the commit.
+// Commit adds or replaces files on the main branch and returns the commit ID.
 func (h *Hub) Commit(files map[string][]byte) string {
 	added := map[string]file{}
 	for name, content := range files {
@@ -138,7 +141,7 @@ func (h *Hub) Commit(files map[string][]byte) string {
 	return h.head
 }
 
-// Remove removes a file from the branch main, in a commit of its own.
+// Remove removes a file from the main branch in a new commit.
 func (h *Hub) Remove(name string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -148,7 +151,7 @@ func (h *Hub) Remove(name string) {
 	h.commits[h.head] = all
 }
 
-// Squash forgets all commits but the last.
+// Squash discards all commits except the latest.
 func (h *Hub) Squash() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -172,7 +175,7 @@ func (h *Hub) currentFaults() Faults {
 	return h.faults
 }
 
-// at returns the commit and the files of a revision; nil if there is none.
+// at resolves a revision to its commit ID and files. The map is nil if the revision does not exist.
 func (h *Hub) at(revision string) (string, map[string]file) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -276,7 +279,7 @@ func (h *Hub) serveContent(w http.ResponseWriter, r *http.Request, content []byt
 	http.ServeContent(w, r, "", time.Time{}, io.NewSectionReader(bytes.NewReader(readable), 0, int64(len(content))))
 }
 
-// serveTree responds with a page of a listing, in which folders come first.
+// serveTree serves one page of a tree listing, with folders listed first.
 func (h *Hub) serveTree(w http.ResponseWriter, r *http.Request, files map[string]file, dir string) {
 	query := r.URL.Query()
 	prefix := strings.TrimPrefix(dir+"/", "/")

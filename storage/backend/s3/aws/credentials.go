@@ -55,7 +55,7 @@ type CredentialsError struct {
 	Message string
 	// Temporary reports whether a retry may succeed without user action.
 	Temporary bool
-	// Lapsed reports whether the source returned credentials earlier.
+	// Lapsed reports whether the same credential source worked earlier.
 	Lapsed bool
 	// ProxyRefused reports whether proxy authentication failed.
 	ProxyRefused bool

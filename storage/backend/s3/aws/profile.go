@@ -97,12 +97,12 @@ func LoadSettings() (Settings, error) {
 	return s, nil
 }
 
-// profile is the selected profile of the AWS files. The AWS_* variables take precedence over it.
-// The zero value is an empty profile.
+// profile is the selected profile from the AWS config and credentials files. The AWS_* environment variables take
+// precedence over it. The zero value is an empty profile.
 type profile struct {
 	name string
-	// config and credentials are the whole files. sections holds the profile's sections, in order
-	// of precedence.
+	// config and credentials are the parsed AWS files. sections holds the sections that belong to this profile, in
+	// order of precedence.
 	config, credentials *ini.File
 	sections            []*ini.Section
 }

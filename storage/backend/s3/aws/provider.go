@@ -29,7 +29,7 @@ type provider struct {
 	find   Finder
 	server Server
 	last   Credentials
-	// renewAt is zero if last need not be renewed.
+	// renewAt is when the cached credentials should be renewed, or zero if they need no renewal.
 	renewAt time.Time
 	// refusal is the last proxy authentication error, and refusedAt is when it occurred.
 	refusal   error
@@ -49,8 +49,8 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 	if err == nil && found.ID == "" && p.last.ID != "" {
 		err = &CredentialsError{Message: "previously used credentials are no longer available", Temporary: true}
 	}
-	// Credentials that worked before may work again: a credential_process fails while the network is down, and the user
-	// can renew an SSO login.
+	// Report the credentials as lapsed if they worked before, since they may work again: a credential_process may be
+	// failing only because the network is down, or the user may renew an SSO login.
 	if failure, ok := errors.AsType[*CredentialsError](err); ok && p.last.ID != "" && !failure.ProxyRefused {
 		err = &CredentialsError{Message: failure.Message, Temporary: failure.Temporary, Lapsed: true}
 	}

@@ -52,7 +52,8 @@ type Transport struct {
 	// in a different region.
 	Region  string
 	regions sync.Map
-	// firstRefused is when an unsigned request was first rejected since the last credential lookup, or nil.
+	// firstRefused is when the server first rejected a request that was sent without credentials, or nil. It is reset
+	// by each credential lookup.
 	firstRefused atomic.Pointer[time.Time]
 }
 

@@ -37,7 +37,7 @@ func (f *Fake) copyPart(req *request) (answer, *failure) {
 	return reply(result{ETag: quote(req.etag)}), failed
 }
 
-// readCopySource makes the source of a copy the body of its request.
+// readCopySource sets the body of a copy request to the content of its source object.
 func (f *Fake) readCopySource(req *request) *failure {
 	name, _ := url.PathUnescape(strings.TrimPrefix(req.Header.Get(headerCopySource), "/"))
 	o := f.objects[name]

@@ -13,15 +13,15 @@ import (
 	"godwit/internal/faulttest"
 )
 
-// Fake is an S3 server inside the test. Buckets need not be created;
-// signatures are not checked.
+// Fake is an in-process S3 server for tests. Buckets exist implicitly, and signatures are not checked.
 type Fake struct {
 	// Endpoint is its "http://127.0.0.1:port".
 	Endpoint string
-	// EscapesKeys makes listings escape their keys on request, as AWS does. Otherwise they have U+FFFD for
-	// most control characters, as those of versitygw do. Set it before the first request.
+	// EscapesKeys makes listings URL-encode keys when the client asks for it, as AWS does. Otherwise most control
+	// characters are replaced with U+FFFD, as in versitygw. It must be set before the first request.
 	EscapesKeys bool
-	// DropsTags makes copies and multipart uploads store no tags, as Ceph 16 does. Set it before the first request.
+	// DropsTags makes copies and multipart uploads lose their tags, as Ceph 16 does. It must be set before the first
+	// request.
 	DropsTags bool
 
 	hits *faulttest.Counter
@@ -33,13 +33,13 @@ type Fake struct {
 	faults  func(Call) Fault
 	calls   map[string]int
 	discard bool
-	// ignores lists request headers that the server pretends not to know.
+	// ignores lists the request headers that the server ignores.
 	ignores []string
 	now     func() time.Time
 	serial  int
 }
 
-// object is one published object.
+// object is a stored object.
 type object struct {
 	body     []byte
 	size     int64
@@ -50,7 +50,7 @@ type object struct {
 	modified time.Time
 }
 
-// upload is one multipart upload.
+// upload is a multipart upload in progress.
 type upload struct {
 	name      string
 	meta      http.Header
@@ -59,13 +59,13 @@ type upload struct {
 	parts     map[int]*object
 }
 
-// Call is one request as a fault sees it.
+// Call describes a request to the fault injection function.
 type Call struct {
 	// Op is the S3 name of the operation, for example "UploadPart".
 	Op string
 	// Name is "bucket/key", or "bucket/" for operations on a bucket.
 	Name string
-	// N counts the calls of this operation from 1.
+	// N is the 1-based sequence number of this call among calls to the same operation.
 	N int
 	// Header is the request's header.
 	Header http.Header
@@ -73,8 +73,8 @@ type Call struct {
 
 // Fault describes how a call fails. The zero value is no fault.
 type Fault struct {
-	// Status and Code replace the response. A status of 200 comes with an error body, as S3 does
-	// for CompleteMultipartUpload.
+	// Status and Code specify an error response to send instead of the real one. A Status of 200 is sent with an error
+	// body, as S3 does for CompleteMultipartUpload.
 	Status int
 	Code   string
 	// Raw is sent as the body, with Status, instead of an S3 error.
@@ -85,7 +85,7 @@ type Fault struct {
 	Damage bool
 	// Apply executes the request before the fault takes effect.
 	Apply bool
-	// Wait holds the call until the channel is closed or the client is gone.
+	// Wait blocks the call until the channel is closed or the client disconnects.
 	Wait <-chan struct{}
 	// Header is added to the response.
 	Header http.Header
@@ -101,7 +101,8 @@ func NewFake(tb testing.TB) *Fake {
 	return f
 }
 
-// NewServer returns a fake that is not listening yet: it is an http.Handler. Outside tests, tb is nil.
+// NewServer returns a fake that can be used as an http.Handler. It does not listen on a port. tb is nil when called
+// outside a test.
 func NewServer(tb testing.TB) *Fake {
 	return &Fake{
 		hits:    faulttest.For(tb),
@@ -112,8 +113,8 @@ func NewServer(tb testing.TB) *Fake {
 	}
 }
 
-// SetFaults installs a function that is asked at every call; nil removes it.
-// It may be called from several goroutines at once. The test fails if it never returns a fault.
+// SetFaults installs a function that decides which fault, if any, to inject into each call. A nil function removes it.
+// The function may be called concurrently. The test fails if it never returns a fault.
 func (f *Fake) SetFaults(faults func(Call) Fault) {
 	f.hits.Expect(faults)
 	f.mu.Lock()
@@ -130,22 +131,22 @@ func (f *Fake) Discard() *Fake {
 	return f
 }
 
-// Ignore makes the fake ignore these request headers, as servers do that
-// accept a condition without obeying it.
+// Ignore makes the fake ignore the given request headers, to simulate servers that accept preconditions but do not
+// enforce them.
 func (f *Fake) Ignore(headers ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.ignores = headers
 }
 
-// SetClock replaces the server's clock, which dates responses and uploads.
+// SetClock replaces the clock used for the timestamps of responses and uploads.
 func (f *Fake) SetClock(now func() time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.now = now
 }
 
-// Objects returns the published objects by "bucket/key".
+// Objects returns the stored objects, keyed by "bucket/key".
 func (f *Fake) Objects() map[string][]byte {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -173,21 +174,21 @@ func (f *Fake) Uploads() []string {
 	return slices.Sorted(maps.Keys(f.uploads))
 }
 
-// Calls returns how often an operation was called.
+// Calls returns the number of times an operation was called.
 func (f *Fake) Calls(op string) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.calls[op]
 }
 
-// DropUpload removes an upload as a lifecycle rule does.
+// DropUpload removes an unfinished upload, as a bucket lifecycle rule would.
 func (f *Fake) DropUpload(id string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.uploads, id)
 }
 
-// nextID returns something unique; mu is held.
+// nextID returns a unique ID. The caller must hold mu.
 func (f *Fake) nextID(kind string) string {
 	f.serial++
 	return fmt.Sprintf("%s-%06d", kind, f.serial)

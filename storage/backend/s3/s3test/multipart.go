@@ -15,7 +15,7 @@ import (
 	"github.com/minio/crc64nvme"
 )
 
-// minPart is the least size in bytes of every part but the last.
+// minPart is the minimum size in bytes of every part except the last.
 const minPart = 5 << 20
 
 // stamp is the date format of S3 listings.
@@ -40,7 +40,7 @@ func (f *Fake) createUpload(req *request) (answer, *failure) {
 	return reply(created{Bucket: req.bucket, Key: req.key, UploadId: id}), nil
 }
 
-// findUpload returns the upload that a request names.
+// findUpload returns the multipart upload that req refers to.
 func (f *Fake) findUpload(req *request) (*upload, *failure) {
 	u := f.uploads[req.URL.Query().Get("uploadId")]
 	if u == nil || u.name != req.name() {
@@ -129,7 +129,7 @@ func (f *Fake) listUploads(req *request) (answer, *failure) {
 	return reply(page), nil
 }
 
-// completedPart is one part that a CompleteMultipartUpload names.
+// completedPart is a part listed in a CompleteMultipartUpload request.
 type completedPart struct {
 	PartNumber        int
 	ETag              string
@@ -176,7 +176,7 @@ func (f *Fake) completeUpload(req *request) (answer, *failure) {
 	return reply(completed{Bucket: req.bucket, Key: req.key, ETag: quote(o.etag)}), nil
 }
 
-// assemble joins the chosen parts, as strict as AWS is.
+// assemble concatenates the listed parts, validating them as strictly as AWS does.
 func (u *upload) assemble(parts map[int]*object, list []completedPart) (*object, *failure) {
 	whole := &object{meta: u.meta, checked: u.checked}
 	var pieces [][]byte

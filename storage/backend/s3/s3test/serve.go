@@ -36,14 +36,14 @@ type request struct {
 
 func (r *request) name() string { return r.bucket + "/" + r.key }
 
-// answer is a response that may still be withheld.
+// answer is a response that has not been sent yet, so an injected fault can still replace it.
 type answer struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-// operations are the S3 operations by name.
+// operations maps S3 operation names to their handlers.
 var operations = map[string]func(*Fake, *request) (answer, *failure){
 	"PutObject":               (*Fake).putObject,
 	"GetObject":               (*Fake).getObject,
@@ -132,7 +132,7 @@ func (f *Fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f.send(w, req, a, fault.Header)
 }
 
-// send writes an answer out.
+// send writes the response to the client.
 func (f *Fake) send(w http.ResponseWriter, req *request, a answer, extra http.Header) {
 	f.mu.Lock()
 	w.Header().Set("Date", f.now().UTC().Format(http.TimeFormat))
@@ -148,7 +148,7 @@ func (f *Fake) send(w http.ResponseWriter, req *request, a answer, extra http.He
 	}
 }
 
-// fault counts the call and returns its fault.
+// fault counts the call and returns the fault to inject into it.
 func (f *Fake) fault(req *request) Fault {
 	f.mu.Lock()
 	f.calls[req.op]++
@@ -206,7 +206,7 @@ func (f *Fake) perform(req *request) answer {
 	return a
 }
 
-// condition returns a request header unless the fake ignores it.
+// condition returns the value of a request header, or "" if the fake is set to ignore that header.
 func (f *Fake) condition(req *request, header string) string {
 	if slices.Contains(f.ignores, header) {
 		return ""
@@ -214,7 +214,7 @@ func (f *Fake) condition(req *request, header string) string {
 	return req.Header.Get(header)
 }
 
-// check obeys If-None-Match and If-Match as AWS does.
+// check evaluates the If-None-Match and If-Match preconditions as AWS does.
 func (f *Fake) check(req *request) *failure {
 	o := f.objects[req.name()]
 	if f.condition(req, "If-None-Match") == "*" && o != nil {
@@ -234,7 +234,7 @@ func (f *Fake) check(req *request) *failure {
 
 func quote(etag string) string { return `"` + etag + `"` }
 
-// errorAnswer builds an S3 error answer.
+// errorAnswer builds an S3 error response.
 func errorAnswer(failed *failure) answer {
 	type errorBody struct {
 		XMLName xml.Name `xml:"Error"`

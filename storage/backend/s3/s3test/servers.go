@@ -23,8 +23,8 @@ import (
 // Bucket is the empty bucket that [StartMinIO] and [StartSeaweedFS] create.
 const Bucket = "bucket"
 
-// StartMinIO runs MinIO until the test ends, and returns its "http://127.0.0.1:port". The test is
-// skipped unless GODWIT_TEST_LONG is set and the program minio is on the PATH.
+// StartMinIO starts a MinIO server that runs until the test ends, and returns its URL, "http://127.0.0.1:port". The
+// test is skipped unless GODWIT_TEST_LONG is set and minio is on the PATH.
 func StartMinIO(tb testing.TB) (endpoint string) {
 	tb.Helper()
 	cmd := command(tb, "minio")
@@ -41,7 +41,7 @@ func StartMinIO(tb testing.TB) (endpoint string) {
 	return serve(tb, cmd, addr)
 }
 
-// StartSeaweedFS is like [StartMinIO], for the program weed.
+// StartSeaweedFS is like [StartMinIO], but runs SeaweedFS's weed command.
 func StartSeaweedFS(tb testing.TB) (endpoint string) {
 	tb.Helper()
 	cmd := command(tb, "weed")
@@ -74,8 +74,8 @@ func StartSeaweedFS(tb testing.TB) (endpoint string) {
 	return serve(tb, cmd, "127.0.0.1:"+strconv.Itoa(first))
 }
 
-// command returns a command that has a folder of its own, and none of the user's settings. These
-// programs are not in Debian, so a missing one skips the test even with the tag integration.
+// command returns a command that runs program in its own temporary directory, isolated from the user's settings. These
+// programs are not packaged in Debian, so the test is skipped if one is missing, even with the integration build tag.
 func command(tb testing.TB, program string) *exec.Cmd {
 	tb.Helper()
 	if speedtest.Current() < speedtest.TierLong {
@@ -91,7 +91,7 @@ func command(tb testing.TB, program string) *exec.Cmd {
 	return cmd
 }
 
-// serve starts a server, and returns its endpoint once it stores objects in [Bucket].
+// serve starts a server and returns its endpoint once it is ready to store objects in [Bucket].
 func serve(tb testing.TB, cmd *exec.Cmd, addr string) (endpoint string) {
 	tb.Helper()
 	client, err := minio.New(addr, &minio.Options{
@@ -136,7 +136,7 @@ func serve(tb testing.TB, cmd *exec.Cmd, addr string) (endpoint string) {
 	}
 }
 
-// Sign returns a request with the signature that the servers of this package accept.
+// Sign signs r with the credentials that this package's servers accept, and returns the signed request.
 func Sign(r *http.Request) *http.Request {
 	r.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD")
 	return signer.SignV4(*r, AccessKey, SecretKey, "", "us-east-1")

@@ -19,7 +19,7 @@ const (
 	headerTags = "X-Amz-Tagging"
 )
 
-// metadata are the request headers that are kept with an object.
+// metadata lists the request headers that are stored with an object.
 func metadata(h http.Header) http.Header {
 	standard := []string{
 		"Content-Type", "Content-Encoding", "Content-Disposition", "Content-Language", "Cache-Control", "Expires",

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Snapshot has the objects below a prefix as they were at one time.
+// Snapshot is a point-in-time copy of the objects under a prefix.
 type Snapshot struct {
 	fake    *Fake
 	prefix  string
@@ -25,7 +25,8 @@ func (f *Fake) Snapshot(prefix string) *Snapshot {
 	return s
 }
 
-// Body returns the content of an object by the rest of its name, or nil. The caller must not change it.
+// Body returns the content of the named object, or nil if there is none. The name is relative to the snapshot's prefix.
+// The caller must not modify the result.
 func (s *Snapshot) Body(name string) []byte {
 	if o := s.objects[s.prefix+name]; o != nil {
 		return o.body
@@ -33,7 +34,7 @@ func (s *Snapshot) Body(name string) []byte {
 	return nil
 }
 
-// Restore undoes all later changes below the prefix at once, as a failover to a replica does.
+// Restore atomically rolls the objects under the prefix back to the snapshot, simulating a failover to a stale replica.
 func (s *Snapshot) Restore() {
 	s.fake.mu.Lock()
 	defer s.fake.mu.Unlock()

@@ -19,13 +19,13 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// AccessKey and SecretKey are the credentials of every server of this package.
+// AccessKey and SecretKey are the credentials accepted by all servers in this package.
 const (
 	AccessKey = "s3test"
 	SecretKey = "s3test-secret"
 )
 
-// startTimeout is how long a server may take to answer.
+// startTimeout is how long to wait for a server to start responding.
 const startTimeout = 20 * time.Second
 
 // ErrNoVersity means that versitygw cannot be run on this machine.
@@ -42,8 +42,8 @@ type Versity struct {
 	exited chan struct{}
 }
 
-// StartVersity starts versitygw over a temporary folder and stops it at the
-// end of the test. It needs the program and extended attributes; see [speedtest.Program].
+// StartVersity starts versitygw on a temporary directory and stops it when the test ends. It requires the versitygw
+// binary and support for extended attributes; see [speedtest.Program].
 func StartVersity(tb testing.TB) *Versity {
 	tb.Helper()
 	speedtest.Full(tb)
@@ -58,8 +58,8 @@ func StartVersity(tb testing.TB) *Versity {
 	return v
 }
 
-// OpenVersity starts versitygw over a folder; the caller closes it. The error is
-// ErrNoVersity where the program or extended attributes are missing.
+// OpenVersity starts versitygw on the given directory. The caller must close it. It returns ErrNoVersity if versitygw
+// is not installed or extended attributes are not supported.
 func OpenVersity(folder string) (*Versity, error) {
 	program, err := findVersity()
 	if err != nil {
@@ -80,7 +80,7 @@ func (v *Versity) Close() {
 	<-v.exited
 }
 
-// findVersity looks on PATH and where go install puts programs.
+// findVersity looks for versitygw on the PATH and in the directory used by "go install".
 func findVersity() (string, error) {
 	if path, err := exec.LookPath("versitygw"); err == nil {
 		return path, nil
@@ -162,7 +162,7 @@ func healthy(ctx context.Context, url string) bool {
 	return err == nil && string(body) == "OK"
 }
 
-// Bucket creates a bucket: in the posix backend a bucket is a folder.
+// Bucket creates a bucket, which in versitygw's posix backend is just a directory.
 func (v *Versity) Bucket(tb testing.TB, name string) string {
 	tb.Helper()
 	if err := os.Mkdir(filepath.Join(v.Dir, name), 0o755); err != nil {
@@ -171,7 +171,7 @@ func (v *Versity) Bucket(tb testing.TB, name string) string {
 	return name
 }
 
-// Uploads lists the folders of unfinished multipart uploads of a bucket.
+// Uploads lists the directories that hold a bucket's unfinished multipart uploads.
 func (v *Versity) Uploads(tb testing.TB, bucket string) []string {
 	tb.Helper()
 	root := filepath.Join(v.Dir, bucket, ".sgwtmp", "multipart")

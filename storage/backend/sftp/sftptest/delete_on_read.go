@@ -8,49 +8,51 @@ import (
 	"sync"
 )
 
-// DeleteOnRead is the behavior of a server that delivers each file once: it removes a file that was opened for
-// reading when that file is closed.
+// DeleteOnRead simulates a server that delivers each file only once, by removing a downloaded file when it is closed.
 type DeleteOnRead struct {
-	// RefusesOpenFile refuses to describe an open file, and LosesOpenFile also removes the file then.
+	// RefusesOpenFile makes stat requests fail for a file that is open. LosesOpenFile makes such requests remove the
+	// file as well.
 	RefusesOpenFile, LosesOpenFile bool
-	// OneHandle lets each open and each close end the other downloads of the session, whose reads then report the
-	// end of the file.
+	// OneHandle allows only one download per session. Opening or closing a file makes reads from the session's other
+	// open files return EOF.
 	OneHandle bool
-	// NoSizes reports the size 0 for every file.
+	// NoSizes makes the server report a size of 0 for every file.
 	NoSizes bool
-	// Empties leaves an empty file in place of a delivered one.
+	// Empties truncates a downloaded file instead of removing it.
 	Empties bool
-	// EndsAt, if not 0, is the offset from which reads report the end of the file.
+	// EndsAt, if nonzero, makes reads at or beyond this offset return EOF.
 	EndsAt int64
 
 	mu sync.Mutex // guards opened and open
-	// opened counts the opens of each path, and open those without a close.
+	// opened counts the open requests for each path. open counts the handles for each path that have not been closed.
 	opened, open map[string]int
 }
 
-// ServeDeleteOnRead gives new sessions the behavior of a mailbox.
+// ServeDeleteOnRead makes new sessions delete files after they are read, as configured by m.
 func (s *Server) ServeDeleteOnRead(m *DeleteOnRead) {
 	m.opened = map[string]int{}
 	m.open = map[string]int{}
 	s.deleteOnRead.Store(m)
 }
 
-// Opens returns how often a path was requested for reading.
+// Opens returns the number of requests to open a path for reading.
 func (m *DeleteOnRead) Opens(path string) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.opened[path]
 }
 
-// deleteOnReadSession is one session of a Mailbox, which may be nil.
+// deleteOnReadSession holds the per-session state for DeleteOnRead. The embedded pointer is nil if that behavior is
+// disabled.
 type deleteOnReadSession struct {
 	*DeleteOnRead
 	dir string
-	// downloads holds the open paths. The value is false for those that another file has ended.
+	// downloads holds the paths that are open for reading. The value is false if the handle was invalidated by opening
+	// or closing another file.
 	downloads map[string]bool
 }
 
-// refusal returns the status with which the mailbox responds instead of the server, or OK.
+// refusal returns the error status to send for r, or OK to let the server handle the request.
 func (m *deleteOnReadSession) refusal(r Request) Status {
 	if m.DeleteOnRead == nil || r.Writes {
 		return OK
@@ -80,7 +82,7 @@ func (m *deleteOnReadSession) exists(path string) bool {
 	return err == nil
 }
 
-// served notes a request that the server has executed, and may change the response.
+// served updates the session state after the server has executed a request. It may modify the response.
 func (m *deleteOnReadSession) served(r Request, response []byte) {
 	if m.DeleteOnRead == nil || r.Writes {
 		return
@@ -110,7 +112,7 @@ func (m *deleteOnReadSession) endDownloads() {
 	}
 }
 
-// deliver takes a file away, unless it is gone already.
+// deliver removes or truncates a downloaded file, if it still exists.
 func (m *deleteOnReadSession) deliver(file string) {
 	if m.Empties {
 		_ = os.Truncate(file, 0)
@@ -119,7 +121,8 @@ func (m *deleteOnReadSession) deliver(file string) {
 	}
 }
 
-// clearSizes sets the sizes in a response to 0. The library sends size, owner, mode and times for each file.
+// clearSizes sets the file sizes in a response to 0. It relies on the SFTP library sending the size, owner, mode and
+// times for every file.
 func clearSizes(response []byte) {
 	const header, flags, size, attributes = 5, 4, 8, 32
 	switch response[0] {

@@ -11,8 +11,8 @@ import (
 	"godwit/internal/faulttest"
 )
 
-// NewDistant is like New, but the server is reached only through [Server.Dial], in memory and with a
-// round-trip time. It works in the virtual time of package testing/synctest.
+// NewDistant is like New, but the server can be reached only through [Server.Dial], over an in-memory connection with
+// simulated latency. It can be used with the fake clock in package testing/synctest.
 func NewDistant(t testing.TB, dir string, rtt time.Duration) *Server {
 	t.Helper()
 	s, err := newServer(dir, nil, nil)
@@ -26,7 +26,7 @@ func NewDistant(t testing.TB, dir string, rtt time.Duration) *Server {
 	return s
 }
 
-// NewOn is like New, but opens its port with listen, for example in a simulated network.
+// NewOn is like New, but uses the given listen function, which allows running on a simulated network.
 func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, error)) *Server {
 	t.Helper()
 	s, err := newServer(dir, nil, nil)
@@ -43,7 +43,7 @@ func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, err
 	return s
 }
 
-// Dial connects to a server of [NewDistant], whatever the address.
+// Dial connects to a server created by [NewDistant]. Its arguments are ignored.
 func (s *Server) Dial(context.Context, string, string) (net.Conn, error) {
 	up := newDelayLine(s.rtt / 2)
 	down := newDelayLine(s.rtt / 2)
@@ -51,7 +51,7 @@ func (s *Server) Dial(context.Context, string, string) (net.Conn, error) {
 	return &distantConn{in: down, out: up}, nil
 }
 
-// delayLine is one direction of a connection. Writing never blocks.
+// delayLine carries one direction of an in-memory connection, with simulated latency. Writes never block.
 type delayLine struct {
 	delay   time.Duration
 	mu      sync.Mutex // guards what follows
@@ -84,7 +84,7 @@ func (l *delayLine) wake() {
 	l.changed.Broadcast()
 }
 
-// distantConn is one end of a connection. It has no deadlines.
+// distantConn is one end of an in-memory connection. It does not support deadlines.
 type distantConn struct{ in, out *delayLine }
 
 func (c *distantConn) Write(p []byte) (int, error) {

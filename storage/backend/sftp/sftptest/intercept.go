@@ -16,19 +16,19 @@ import (
 type Request struct {
 	// Type is the request's name in lower case, such as "open", "fstat", "fsync" or "posix-rename".
 	Type string
-	// Path is the first path in the request, or the path of its handle.
+	// Path is the request's first path argument or, for a request on a handle, the path that was opened.
 	Path string
-	// Offset and Length are those of a read or a write, and Data is that of a write.
+	// Offset and Length are set for read and write requests. Data is set for write requests.
 	Offset, Length int64
 	Data           []byte
-	// Writes reports that an open asks for writing, or that the handle was opened for it.
+	// Writes is true if the request opens a file for writing or uses a handle that was opened for writing.
 	Writes bool
 }
 
-// Status is a status code of SFTP.
+// Status is an SFTP status code.
 type Status uint32
 
-// The statuses that tests need.
+// Status codes used by tests.
 const (
 	OK          Status = 0
 	EOF         Status = 1
@@ -37,7 +37,7 @@ const (
 	Failure     Status = 4
 	Unsupported Status = 8
 	NoSuchPath  Status = 10
-	// Blank stands for a response to read or readdir that has no bytes or names.
+	// Blank is a pseudo-status that makes the server send an empty response to a read or readdir request.
 	Blank Status = 1000
 )
 
@@ -46,14 +46,14 @@ const (
 // The requests of one session arrive one at a time and in order.
 type Interceptor func(r Request, serve func()) Status
 
-// Intercept passes all further requests to intercept. A nil argument ends the interception. The test fails if
-// the client only ever gets the real responses.
+// Intercept routes all subsequent requests through intercept. Passing nil removes the interceptor. The test fails if
+// the interceptor never replaces a response.
 func (s *Server) Intercept(intercept Interceptor) {
 	s.hits.Expect(intercept)
 	s.interceptor.Store(&intercept)
 }
 
-// Types of packets, and the flag of an open for writing.
+// SFTP packet types, and the flag for opening a file for writing.
 const (
 	typeInit, typeOpen, typeExtended = 1, 3, 200
 	typeStatus, typeHandle           = 101, 102
@@ -81,7 +81,7 @@ var requestNames = map[byte]string{
 	18:       "rename",
 }
 
-// relay passes requests to the server and responses back, until either side ends.
+// relay forwards requests to the server and responses to the client until either side closes the connection.
 func (s *Server) relay(client, server io.ReadWriter) {
 	handles := map[string]Request{}
 	deleteOnRead := &deleteOnReadSession{DeleteOnRead: s.deleteOnRead.Load(), dir: s.dir, downloads: map[string]bool{}}
@@ -130,7 +130,7 @@ func (s *Server) relay(client, server io.ReadWriter) {
 	}
 }
 
-// respell gives the first path of a request the spelling of the existing files, if the server ignores case.
+// respell rewrites the first path in a request to match the case of existing file names, if IgnoresCase is set.
 func (s *Server) respell(packet []byte) {
 	if !s.IgnoresCase.Load() || requestNames[packet[0]] == "" {
 		return
@@ -148,7 +148,7 @@ func (s *Server) respell(packet []byte) {
 	}
 }
 
-// response returns the packet that answers the request with an id.
+// response returns a packet with this status for the request with the given ID.
 func (status Status) response(r Request, id []byte) []byte {
 	if status == Blank {
 		kind := map[string]byte{"read": typeData, "readdir": typeName}[r.Type]
@@ -158,7 +158,7 @@ func (status Status) response(r Request, id []byte) []byte {
 	return slices.Concat([]byte{typeStatus}, id, code, make([]byte, 8)) // no message, no language
 }
 
-// limits returns the response to the request for limits with an id.
+// limits returns the response to a limits@openssh.com request with the given ID.
 func (s *Server) limits(id []byte) []byte {
 	block := s.AnnouncedBlock.Load()
 	limits := struct{ Packet, Read, Write, Handles uint64 }{Read: block, Write: block}
@@ -182,7 +182,7 @@ func (s *Server) decide(r Request, forward func()) Status {
 	return OK
 }
 
-// extensions returns the extensions that are announced besides those of the library.
+// extensions returns the extensions to announce in addition to those of the SFTP library.
 func (s *Server) extensions() (out []byte) {
 	add := func(name string) { out = append(out, ssh.Marshal(struct{ Name, Version string }{name, "1"})...) }
 	if !s.NoSync.Load() {
@@ -226,7 +226,7 @@ func cutString(b []byte) (string, []byte) {
 	return string(b[4:end]), b[end:]
 }
 
-// readPacket returns the next packet without its length, or nil at the end.
+// readPacket returns the next packet without its length prefix, or nil at EOF.
 func readPacket(r io.Reader) []byte {
 	var length uint32
 	if err := binary.Read(r, binary.BigEndian, &length); err != nil || length > 1<<20 {

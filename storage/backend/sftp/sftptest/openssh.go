@@ -26,15 +26,15 @@ Subsystem sftp internal-sftp
 `
 )
 
-// ErrNoOpenSSH means that the server of OpenSSH is not installed.
+// ErrNoOpenSSH indicates that the OpenSSH server is not installed.
 var ErrNoOpenSSH = errors.New(sshd + " is not installed")
 
-// OpenSSH is an OpenSSH server on the loopback interface. It gives the current user access to the whole
-// machine. Each connection has a process of its own, which ends with the connection.
+// OpenSSH is an OpenSSH server listening on the loopback interface. It gives the current user access to the whole
+// machine. Each connection is served by its own process, which exits when the connection closes.
 type OpenSSH struct {
 	// Addr is host:port, and HostKey is the fingerprint of the server's key.
 	Addr, HostKey string
-	// User logs in with the private key Key.
+	// User is the login name, and Key is the private key to log in with.
 	User, Key string
 
 	listener net.Listener

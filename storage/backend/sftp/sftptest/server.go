@@ -19,13 +19,13 @@ import (
 	"godwit/internal/faulttest"
 )
 
-// User and Password are the login of every Server.
+// User and Password are the credentials that every Server accepts.
 const (
 	User     = "bob"
 	Password = "sesame"
 )
 
-// Server serves a folder to one user, who may write.
+// Server is an SFTP server that gives a single user read and write access to a folder.
 type Server struct {
 	// Addr is host:port.
 	Addr string
@@ -35,7 +35,7 @@ type Server struct {
 	Logins, Accepted atomic.Int32
 	// Forwarded counts the connections that the server has opened as a jump host.
 	Forwarded atomic.Int32
-	// Moved counts the bytes of all connections, in both directions.
+	// Moved is the total number of bytes sent and received on all connections.
 	Moved atomic.Int64
 	// CutAfter, if not 0, is the number of bytes after which each connection breaks.
 	CutAfter atomic.Int64
@@ -44,25 +44,26 @@ type Server struct {
 	AskForPassword atomic.Bool
 	// NoSync hides the extension fsync@openssh.com from new sessions.
 	NoSync atomic.Bool
-	// LikeOpenSSH gives new connections the banner of OpenSSH. OpenSSHExtensions makes new sessions
-	// announce the extensions by which its SFTP server is recognized.
+	// LikeOpenSSH makes new connections send OpenSSH's banner. OpenSSHExtensions makes new sessions announce the
+	// extensions that identify OpenSSH's SFTP server.
 	LikeOpenSSH, OpenSSHExtensions atomic.Bool
-	// LikeProFTPD gives new connections the banner of ProFTPD.
+	// LikeProFTPD makes new connections send ProFTPD's banner.
 	LikeProFTPD atomic.Bool
-	// Software, if not nil, is the name in the banner of new connections.
+	// Software, if not nil, is the software name to send in the banner on new connections.
 	Software atomic.Pointer[string]
-	// IgnoresCase makes a relative path name an existing file whose path differs in the case of ASCII letters.
+	// IgnoresCase makes relative paths match existing files regardless of ASCII case.
 	IgnoresCase atomic.Bool
-	// MaxConnections and MaxHandles, if not 0, limit the open connections, and the open files and folders
-	// of a session.
+	// MaxConnections limits the number of open connections, and MaxHandles limits the number of open files and folders
+	// per session. Zero means no limit.
 	MaxConnections, MaxHandles atomic.Int32
-	// HandleRefusal is the status for a handle beyond MaxHandles. The default is Failure.
+	// HandleRefusal is the status returned when MaxHandles is exceeded. The default is Failure.
 	HandleRefusal atomic.Uint32
-	// OneChannel makes a connection refuse its second session, and with DropsForChannel end instead.
+	// OneChannel makes the server reject a second session on a connection. If DropsForChannel is also set, it closes
+	// the connection instead.
 	OneChannel, DropsForChannel atomic.Bool
-	// MaxChannels, unless it is 0, is how many sessions a connection accepts in all.
+	// MaxChannels, if nonzero, limits the total number of sessions that can be opened on a connection.
 	MaxChannels atomic.Int32
-	// AnnouncedBlock is the limit for reads and writes in the response to limits@openssh.com, or 0.
+	// AnnouncedBlock is the maximum read and write size reported by the limits@openssh.com extension, or 0.
 	AnnouncedBlock atomic.Uint64
 
 	interceptor  atomic.Pointer[Interceptor]
@@ -78,8 +79,8 @@ type Server struct {
 	served   sync.WaitGroup
 }
 
-// New serves a folder until the test ends. Allowed, if not nil, is a key that may log in.
-// Options change the configuration of the server.
+// New starts a server for dir and stops it when the test ends. If allowed is not nil, that public key may log in. The
+// options modify the SSH server configuration.
 func New(t testing.TB, dir string, allowed ssh.PublicKey, options ...func(*ssh.ServerConfig)) *Server {
 	t.Helper()
 	s, err := Start(dir, allowed, options...)
@@ -158,7 +159,7 @@ func (s *Server) admit(c ssh.ConnMetadata, password string, refuse bool) (*ssh.P
 	return nil, nil
 }
 
-// KnownHost is the line for the server in a file of known hosts.
+// KnownHost returns a known_hosts line for the server.
 func (s *Server) KnownHost() string { return knownhosts.Line([]string{s.Addr}, s.HostKey) + "\n" }
 
 // OpenConnections returns the number of open connections.

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxUndecided limits the bytes of links buffered until the end of the page. Each link counts for an extra
-	// linkOverhead bytes.
+	// maxUndecided is the maximum total size in bytes of the links that are buffered until the end of the page. Each
+	// link is charged an extra linkOverhead bytes.
 	maxUndecided = 1 << 20
 	linkOverhead = 512
 )
@@ -65,7 +65,8 @@ func (p *htmlPage) leadsUp(link *anchor) bool {
 	return strings.HasPrefix(p.Folder.Path, folder) || strings.HasPrefix(p.titlePath, folder)
 }
 
-// navigates records a sort link or a link to the parent folder.
+// navigates records that the page has a navigation link, either for sorting or to the parent folder. Such a link makes
+// the list containing it more likely to hold the folder's entries.
 func (p *htmlPage) navigates(link *anchor, kind rank) {
 	p.raise(link.list, kind)
 	p.navigable = true
@@ -74,7 +75,8 @@ func (p *htmlPage) navigates(link *anchor, kind rank) {
 	}
 }
 
-// raise adds a rank bit to l, which may be nil.
+// raise adds the given flag to the rank of l, making it a better candidate for the list that holds the folder's
+// entries. It does nothing if l is nil.
 func (p *htmlPage) raise(l *list, to rank) {
 	if l != nil {
 		l.rank |= to

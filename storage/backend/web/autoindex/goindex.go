@@ -15,7 +15,7 @@ import (
 // Index pages from Go's http.FileServer have no title, so they are recognized by their exact markup. They are not
 // parsed as HTML, because Go does not escape "&" in link targets.
 const (
-	// goHead is missing in older versions of Go.
+	// goHead is the page preamble, which older versions of Go omit.
 	goHead   = "<!doctype html>\n<meta name=\"viewport\" content=\"width=device-width\">\n"
 	goStart  = "<pre>\n"
 	goRowEnd = "</a>\n"

@@ -41,17 +41,19 @@ type htmlPage struct {
 	// slash, or "".
 	base      *url.URL
 	titlePath string
-	// next is the first link to the next page, and nextByQuery is the first that changes only the query.
+	// next is the first link to the next page. nextByQuery is the first such link that differs from the current URL
+	// only in its query string.
 	next, nextByQuery string
 	// isIndex is set if the page's title, sort links or template identify it as an index. The other fields record which
 	// server's markup was recognized.
 	isIndex, isCaddy, isApache, isIIS, isPython bool
-	// plainTokens is the number of consecutive plainApacheStart tokens matched so far.
+	// plainTokens tracks progress in recognizing a plain Apache index. It is the number of tokens in plainApacheStart
+	// that have been matched so far.
 	plainTokens int
-	// hasHTMLTag is set if the page has an <html> tag, hasText if it has text outside of headings, and showsNames if
-	// some entry's link text contains its name.
+	// hasHTMLTag is set if the page has an <html> tag. hasText is set if it has text outside of headings. showsNames is
+	// set if the link text of at least one entry contains the entry's name.
 	hasHTMLTag, hasText, showsNames bool
-	// gap is how many bytes were read since the last entry.
+	// gap is the number of bytes read since the last entry.
 	gap int
 	// lastText is the most recent text outside of links.
 	lastText string
@@ -68,8 +70,8 @@ type htmlPage struct {
 	bestRank rank
 	// inHeading, inLink and inStyle record which element the current text belongs to.
 	inHeading, inLink, inStyle bool
-	// afterWord is set if the text so far ends in a word. rowHasEntry is set if the current list row has a link to a
-	// child of the folder.
+	// afterWord is true if the most recent text ends with a word. rowHasEntry is true if the current row already has a
+	// link to a file or subfolder of the listed folder.
 	afterWord, rowHasEntry bool
 	// link is the most recent link, or nil after the end of its row.
 	link *anchor
@@ -130,8 +132,8 @@ func (p *htmlPage) end(err error, inTag bool) error {
 	if p.AnyTitle && !p.hasHTMLTag {
 		whole = len(p.lists) == 0
 	}
-	// Require an entry or navigation link, because a server that fails after writing the page header may still end the
-	// response cleanly.
+	// Accept a page without closing tags only if it has an entry or a navigation link, because a server that fails
+	// right after writing the page header may still end the response cleanly.
 	mayLackTags := p.Delimited && !inTag && (p.count > 0 || p.navigable)
 	isEmpty := p.count == 0 && (p.navigable || !p.hasText)
 	_, _, _, isNexus := splitNexus(p.Folder)
@@ -362,7 +364,7 @@ func (p *htmlPage) nextPage() string {
 	return p.next
 }
 
-// columns matches the time and the size after a link. A unit after the size means that it is rounded.
+// columns matches the time and size columns that follow a link in an index page. A size with a unit suffix is rounded.
 var columns = lazyregexp.New(`^\s*(\d\d-\w{3}-\d{4} \d\d:\d\d|\d{4}-(?:\d\d|\w{3})-\d\d \d\d:\d\d)(?::\d\d)?\s+` +
 	`(?:(\d+)(\S| [KMGTPkmgtp]i?[Bb]?\b)?)?`)
 

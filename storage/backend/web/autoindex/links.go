@@ -32,8 +32,8 @@ type anchor struct {
 	details string
 	// list is the innermost list containing the link, or nil.
 	list *list
-	// inSentence is set if the link follows a word. secondary is set if the link comes after its row's entry, as in a
-	// description. inHeading is set for a link in a heading.
+	// inSentence is true if the link directly follows a word of text. secondary is true if its row already has an
+	// entry, as with a link in a description column. inHeading is true if it is inside a heading.
 	inSentence, secondary, inHeading bool
 	// closings is the number of </html> tags before the link.
 	closings int
@@ -48,11 +48,11 @@ type rank int
 
 const (
 	rankUnknown rank = 0
-	// rankEntries is for a list with links into the folder.
+	// rankEntries is set for a list that has links into the folder.
 	rankEntries rank = 1
-	// rankParent is for a list with a link to the parent folder.
+	// rankParent is set for a list that has a link to the parent folder.
 	rankParent rank = 2
-	// rankSortable is for a list with sort links.
+	// rankSortable is set for a list that has links for changing the sort order.
 	rankSortable rank = 4
 )
 

@@ -11,18 +11,18 @@ const (
 	// defaultChunk is the number of bytes appended per request, unless the user or the server specifies a different
 	// size.
 	defaultChunk = 32 << 20
-	// leastChunk is the smallest size to which chunks shrink when a server rejects requests that
-	// are within its announced limit. Proxies accept this size in their default configuration.
+	// leastChunk is the minimum chunk size to fall back to when a server rejects chunks that are within its advertised
+	// limit. Proxies accept requests of this size by default.
 	leastChunk = 1 << 20
 )
 
 // chunkResult is the result of a request that appends bytes to an upload.
 type chunkResult struct {
-	// Offset is how many bytes the server has now.
+	// Offset is the total number of bytes that the server has received.
 	Offset  int64
 	Expires time.Time
 	Answer  *upload.Answer
-	// Complete reports whether the server has all bytes.
+	// Complete reports whether the server has received the whole file.
 	Complete bool
 }
 
@@ -31,14 +31,14 @@ type chunker struct {
 	// Total is the final size of the resource. Size is the maximum size of one request, and Least
 	// is the minimum size of every request except the last.
 	Total, Size, Least int64
-	// Add sends one request with the n bytes that start at offset at.
+	// Add sends a single request containing n bytes, starting at the given offset.
 	Add func(at, n int64) (chunkResult, *upload.Failure)
 	// Confirmed, if not nil, is called with the offset that the server has confirmed.
 	Confirmed func(offset int64, expires time.Time)
 }
 
-// Send sends chunks until the server reports that the upload is complete. The offset that the
-// server reports is trusted as long as it grows.
+// Send sends chunks until the server reports that the upload is complete. It continues from whatever offset the server
+// reports, as long as that offset keeps increasing.
 func (s *chunker) Send(d *upload.Upload, from int64) (*upload.Answer, *upload.Failure) {
 	for at := from; ; {
 		n := min(s.Size, s.Total-at)

@@ -21,7 +21,7 @@ func New(routes *network.Routes) *Client { return &Client{NewSender(routes)} }
 type protocol interface {
 	// open creates the session, if the protocol uses sessions.
 	open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure)
-	// find queries how much of Upload.Session the server has.
+	// find asks the server how much of the upload in Upload.Session it has received.
 	find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure)
 	// send sends the content starting at offset from, or the parts missing from the session.
 	send(ctx context.Context, c *Client, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure)
@@ -57,7 +57,7 @@ func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Open
 	return impl.open(ctx, c, d)
 }
 
-// FindSession queries how much of the upload the server has.
+// FindSession asks the server how much of the upload it has received.
 func (c *Client) FindSession(ctx context.Context, d *upload.Upload) (upload.Found, *upload.Failure) {
 	impl, f := protocolOf(d.Session.Protocol)
 	if f != nil {
@@ -78,8 +78,8 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	return answer, conceal(d, f)
 }
 
-// conceal removes the session's location from a failure, whose response is shown to users. The
-// location alone may be enough to write to the upload.
+// conceal removes the upload session's URL from a failure, because failures are shown to users and the URL alone may be
+// enough to write to the upload.
 func conceal(d *upload.Upload, f *upload.Failure) *upload.Failure {
 	if f != nil && f.Answer != nil && d.Session.Protocol.HasSession() {
 		f.Answer.Redacted.ActualURL = place.RedactURL(d.URL)
@@ -99,7 +99,8 @@ func (c *Client) Discard(ctx context.Context, d *upload.Upload, url string) *err
 	return f.Err
 }
 
-// found returns a function that uses protocol p to query how many bytes the upload at a URL has.
+// found returns a function that uses protocol p to ask how many bytes the server has received for the upload at a given
+// URL.
 func (c *Client) found(ctx context.Context, d *upload.Upload, p protocol) func(url string) (int64, *upload.Failure) {
 	return func(url string) (int64, *upload.Failure) {
 		there := *d

@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// sending is the body of one upload request, which net/http reads. After it is closed the content
-// is not read again, even if net/http keeps calling Read.
+// sending is the request body for a single upload request. Once it is closed, it no longer reads from the source, even
+// if net/http keeps calling Read.
 type sending struct {
 	mu   sync.Mutex
 	body io.ReadCloser // nil if there is no body or after Close
@@ -78,8 +78,8 @@ func (s *sending) failed(x *network.Exchange, err error, target *url.URL) *uploa
 	return f
 }
 
-// chunkSize returns the preferred size of one request, before server limits apply. own is the
-// protocol's default size.
+// chunkSize returns the preferred number of bytes per request, before any server limits are applied. The own argument
+// is the protocol's default.
 func chunkSize(d *upload.Upload, own int64) int64 {
 	if d.PartSize > 0 {
 		return d.PartSize
@@ -126,7 +126,7 @@ func knownSum(d *upload.Upload, offset, n int64) ([]byte, bool) {
 	return sum, err == nil
 }
 
-// mediaType returns the media type that the user has set, or else the known type of the content.
+// mediaType returns the media type set by the user, falling back to the known type of the content.
 func mediaType(d *upload.Upload) string {
 	for _, h := range d.Headers {
 		if http.CanonicalHeaderKey(h.Name) == "Content-Type" {

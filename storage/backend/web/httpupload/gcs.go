@@ -55,8 +55,7 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 	return upload.Opened{Session: outgoing.Session{URL: at, Expires: time.Now().Add(gcsLife)}}, nil
 }
 
-// status queries how much of the content the server has. The query also completes an upload that
-// has all its bytes.
+// status asks the server how many bytes it has received. If it has all of them, the request also completes the upload.
 func (gcs) status(ctx context.Context, c *Client, d *upload.Upload) (*Reply, *upload.Failure) {
 	return c.sender.Deliver(ctx, d, Message{
 		Method:  http.MethodPut,
@@ -81,8 +80,7 @@ func (p gcs) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Foun
 	return upload.Found{Offset: n}, nil
 }
 
-// refused returns the failure for a response, or nil if the response reports progress or
-// completion.
+// refused converts an error response to a Failure. It returns nil if the response reports progress or completion.
 func (gcs) refused(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPermanentRedirect:
@@ -148,9 +146,8 @@ func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, head
 	return c.erase(ctx, d, Message{Method: http.MethodDelete, URL: url, Header: header})
 }
 
-// erase sends a request that deletes a resource. A missing resource is treated as deleted. The
-// resource may be at an origin that the upload used before the user changed its URL; the user's
-// headers are not sent there.
+// erase sends a request to delete a resource, and treats a missing resource as success. If the user has changed the
+// upload's URL, the resource may be at the previous origin, in which case the user's headers are not sent.
 func (c *Client) erase(ctx context.Context, d *upload.Upload, m Message) *upload.Failure {
 	m.URLFromUser = true
 	r, f := c.sender.Deliver(ctx, d, m)
@@ -160,8 +157,8 @@ func (c *Client) erase(ctx context.Context, d *upload.Upload, m Message) *upload
 	return unerased(r)
 }
 
-// unerased returns a failure unless the response to a delete shows that the resource is gone or that the server does
-// not support deletion.
+// unerased returns a Failure unless the response to a delete request shows that the resource is gone or that the server
+// does not support deletion.
 func unerased(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusNotFound, http.StatusGone, http.StatusMethodNotAllowed, http.StatusNotImplemented, statusCanceled:

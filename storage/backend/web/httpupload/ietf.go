@@ -45,8 +45,7 @@ func ietfHeader(pairs ...string) http.Header {
 	return h
 }
 
-// resumption collects the informational responses to a creation request. They arrive on a different
-// goroutine.
+// resumption collects the 1xx responses to an upload creation request, which are delivered on a different goroutine.
 type resumption struct {
 	mu        sync.Mutex
 	locations []string
@@ -67,8 +66,8 @@ func (s *resumption) informed(status int, h http.Header) {
 	}
 }
 
-// open creates an upload only if the server offers resumable uploads for content of this size. Any
-// other server would treat the request without content as an empty file.
+// open creates an upload only if the server supports resumable uploads of this size. Any other server would treat the
+// empty creation request as an upload of an empty file.
 func (p ietf) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
 	server, f := c.options(ctx, d)
 	if f != nil {
@@ -175,8 +174,8 @@ func (s *resumption) understood(r *Reply) bool {
 	return said || len(s.locations) > 0
 }
 
-// completedEarly handles a response from the target resource itself, which indicates that the upload is already
-// finished. On success, no content needs to be sent, and the Location header points to the result.
+// completedEarly handles the case where the server answers a creation request with its final response, meaning that the
+// upload is already finished. On success, no content needs to be sent, and the Location header points to the result.
 func completedEarly(r *Reply) (upload.Opened, *upload.Failure) {
 	if !r.Accepted() {
 		return upload.Opened{}, r.Refused()
@@ -235,8 +234,7 @@ func (ietf) send(ctx context.Context, c *Client, d *upload.Upload, from int64, p
 	return s.Send(d, from)
 }
 
-// patch appends the n bytes that start at offset at. The last request completes the upload, and may
-// be empty.
+// patch appends n bytes starting at the given offset. The last request completes the upload, and may be empty.
 func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64, p upload.Progress) (chunkResult, *upload.Failure) {
 	header := ietfHeader("Upload-Offset", strconv.FormatInt(at, 10), "Content-Type", partialUpload, "Upload-Complete", "?0")
 	last := at+n == d.Size
@@ -270,8 +268,8 @@ func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64,
 	return appended(r, at, n, last)
 }
 
-// ietfCompleted handles the final response from the target resource, which may arrive before all content is sent. If
-// the resource rejected the content, it would do so again, so the upload cannot be resumed.
+// ietfCompleted handles the server's final response to an upload, which may arrive before all content is sent. If the
+// server rejected the content, the upload cannot be resumed, because it would only be rejected again.
 func ietfCompleted(ctx context.Context, c *Client, d *upload.Upload, r *Reply, end int64) (chunkResult, *upload.Failure) {
 	if r.Accepted() {
 		return chunkResult{Offset: end, Answer: r.Located(), Complete: true}, nil
@@ -283,7 +281,8 @@ func ietfCompleted(ctx context.Context, c *Client, d *upload.Upload, r *Reply, e
 	return chunkResult{}, f
 }
 
-// appended handles the upload resource's response to an append request.
+// appended interprets the response to a request that appended n bytes at the given offset, and returns the upload's new
+// offset. last is set if the request was meant to complete the upload.
 func appended(r *Reply, at, n int64, last bool) (chunkResult, *upload.Failure) {
 	offset, told := fieldInteger(r.Header, "Upload-Offset")
 	switch {

@@ -72,7 +72,7 @@ func limitOf(h http.Header) (uploadLimit, bool) {
 
 // expires returns when the upload expires, given that the limit was received at now.
 func (l *uploadLimit) expires(now time.Time) time.Time {
-	// Ignore expiry times more than a century ahead, which some formats cannot represent.
+	// Ignore expiry times more than a century in the future, because some time formats cannot represent them.
 	if l.maxAge < 0 || l.maxAge > 100*365*24*3600 {
 		return time.Time{}
 	}

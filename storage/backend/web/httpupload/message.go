@@ -14,9 +14,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Sender sends the requests of uploads. It is safe for concurrent use.
+// Sender sends HTTP upload requests. It is safe for concurrent use.
 type Sender struct {
-	// OneLogin treats a password that the server rejects for one folder as rejected for all folders on that server.
+	// OneLogin indicates that the server uses the same login for all folders, so a password rejected for one folder is
+	// not tried for others.
 	OneLogin bool
 
 	routes *network.Routes
@@ -28,7 +29,7 @@ func NewSender(routes *network.Routes) *Sender {
 	return &Sender{routes: routes, config: routes.Config()}
 }
 
-// Message is one request of an upload.
+// Message describes a single HTTP request in an upload.
 type Message struct {
 	Method, URL string
 	// Header holds the protocol's headers, which take precedence over the user's.
@@ -44,16 +45,17 @@ type Message struct {
 	// Fresh requests a new connection. If an idle connection were reused, the server might close it
 	// at that moment, and the outcome of the request would be unknown.
 	Fresh bool
-	// Partial treats a 308 without a Location as a progress report rather than a redirect.
+	// Partial marks a request that sends part of a resumable upload. A 308 response without a Location header then
+	// reports progress and is not a redirect.
 	Partial bool
 	// Once marks a request that must not be sent twice. Many servers respond with 301 or 302 after executing such a
 	// request, so these redirects are not followed.
 	Once bool
-	// StillSafe, if not nil, allows a Once request to be retried after a 403 and a backoff. It reports whether the
-	// conditions checked before the request still hold.
+	// StillSafe, if not nil, allows a request marked Once to be retried after a 403 and a backoff. It reports whether
+	// the caller's preconditions for the request still hold.
 	StillSafe func() bool
-	// NoIdempotencyKey omits the Idempotency-Key, because the request is one of several that must not share
-	// a key.
+	// NoIdempotencyKey omits the Idempotency-Key header. It is used when an upload makes several requests that must not
+	// share a key.
 	NoIdempotencyKey bool
 	// Informed, if not nil, is called for each informational response. It must not block.
 	Informed func(status int, header http.Header)
@@ -221,9 +223,9 @@ func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, ta
 	return r, nil
 }
 
-// AnswerTime returns how long the server may take to begin its response after it has received the
-// whole request. The time allows for a server that has to move large content into place, and for
-// requests that cannot be retried after a timeout because they must not be sent twice.
+// AnswerTime returns how long to wait for the server to start responding after the whole request has been sent. It is
+// generous because the server may have to move a large file into place, and because some requests cannot safely be
+// retried after a timeout.
 func (c *Sender) AnswerTime(d *upload.Upload, method string) time.Duration {
 	return c.config.ResponseTimeout(d.Network, method == http.MethodHead || method == http.MethodOptions)
 }

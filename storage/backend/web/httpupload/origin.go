@@ -12,12 +12,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The content of an upload and the user's headers may go only to the origin of the upload's URL and
-// to the origins that the user allows.
+// An upload's content and the user's headers are sent only to the origin of the upload URL and to origins that the user
+// has allowed.
 
 func originOf(u *url.URL) string { return u.Scheme + "://" + u.Host }
 
-// trusts reports whether data meant for home may be sent to target.
+// trusts reports whether data intended for the home URL may be sent to target.
 func trusts(d *upload.Upload, home, target *url.URL) bool {
 	return network.SameOrigin(home, target) || slices.Contains(d.Outgoing.AllowedHosts, originOf(target))
 }
@@ -63,8 +63,9 @@ func resourceURL(d *upload.Upload, from *url.URL, locations []string, offset fun
 	return "", e
 }
 
-// withinOrigin returns the URLs at the origin of home where the reported upload may be found: the
-// same path, and the path that results if a proxy adds a folder prefix.
+// withinOrigin handles a server that reports an upload URL on another origin, as it may behind a reverse proxy. It
+// returns guesses for the equivalent URL on the origin of home: one with the same path, and one under home's path, in
+// case the proxy adds a path prefix.
 func withinOrigin(home, to *url.URL) []string {
 	query := ""
 	if to.RawQuery != "" {

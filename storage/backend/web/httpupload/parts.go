@@ -14,8 +14,7 @@ import (
 // parts uploads the parts that the server is missing, concurrently and in any order.
 type parts struct {
 	d *upload.Upload
-	// own is the protocol's default number of concurrent parts. inFlight limits the total size of
-	// the concurrent parts, in bytes.
+	// own is the protocol's default number of concurrent part uploads. inFlight limits their total size in bytes.
 	own      int
 	inFlight int64
 	// send sends one part and records the server's identifier for it.
@@ -29,8 +28,7 @@ type parts struct {
 	running sync.WaitGroup
 }
 
-// newParts divides the content into parts of the session's size. Empty content is
-// one part.
+// newParts divides the content into parts using the session's part size. Empty content results in a single part.
 func newParts(d *upload.Upload, own int, inFlight int64, send func(*outgoing.SessionPart) *upload.Failure) *parts {
 	p := &parts{d: d, own: own, inFlight: inFlight, send: send, have: slices.Clone(d.Session.Parts)}
 	known := map[int]bool{}

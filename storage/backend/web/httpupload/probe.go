@@ -89,8 +89,8 @@ func oneRequest(method, why string) upload.Choice {
 	}
 }
 
-// resumes selects the IETF resumable protocol if the server supports it for this upload, and a single request
-// otherwise.
+// resumes selects the IETF resumable upload protocol if the server supports it for this upload, and a single-request
+// upload otherwise.
 func (o *options) resumes(d *upload.Upload) upload.Choice {
 	limit, ok := limitOf(o.header)
 	switch {

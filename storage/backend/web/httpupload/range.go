@@ -26,9 +26,8 @@ func (ranged) open(context.Context, *Client, *upload.Upload) (upload.Opened, *up
 
 func (ranged) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
 
-// find queries how much of the content the server has. It trusts the server only up to the
-// confirmed offset, because bytes beyond that offset may come from an earlier upload to the same
-// URL.
+// find asks the server how many bytes it has received. The result is capped at the last confirmed offset, because any
+// bytes beyond it may come from an earlier upload to the same URL.
 func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: d.URL})
 	if f != nil {
@@ -97,7 +96,7 @@ func (ranged) sendEmpty(ctx context.Context, c *Client, d *upload.Upload) (*uplo
 	return r.Answer(), nil
 }
 
-// refused returns the failure for a response, or nil if the response confirms a chunk.
+// refused converts an error response to a Failure. It returns nil if the response acknowledges a chunk.
 func (ranged) refused(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPermanentRedirect:
@@ -114,9 +113,8 @@ func (ranged) refused(r *Reply) *upload.Failure {
 	return r.Refused()
 }
 
-// check verifies that the server has the whole content, because a server that ignores Content-Range
-// has only the last chunk. A server that refuses HEAD is trusted. from is the offset at which this
-// attempt began.
+// check verifies that the server stored the whole file, because a server that ignores Content-Range keeps only the last
+// chunk. The check is skipped if the server rejects HEAD. from is the offset at which this attempt began.
 func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *Reply, from int64) (*upload.Answer, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: d.URL})
 	switch {
@@ -138,7 +136,7 @@ func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *Re
 }
 
 // checkBeginning downloads the first n bytes of a resumed upload, if the server allows it, and compares them with the
-// source. A server that lost the partial file creates a new one that starts with zeros.
+// source. This detects a server that lost the partial file and recreated it with zeros in place of the earlier data.
 func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n int64) *upload.Failure {
 	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodGet,

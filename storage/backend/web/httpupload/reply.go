@@ -37,7 +37,7 @@ type Reply struct {
 	Left         int64
 	// elsewhere is set if URL's origin differs from the upload's.
 	elsewhere bool
-	// exchange is the finished exchange that produced this reply.
+	// exchange is the completed HTTP round trip that produced this reply.
 	exchange *network.Exchange
 }
 
@@ -48,8 +48,8 @@ func (r *Reply) OK() bool { return r.Status >= 200 && r.Status < 300 }
 // section 15.4.4).
 func (r *Reply) Accepted() bool { return r.OK() || r.Status == http.StatusSeeOther }
 
-// whole returns the reply, or a failure if the server accepted the request before all content was
-// sent and did not declare the upload complete.
+// whole checks that a successful response did not arrive too early. It returns a failure if some content was still
+// unsent and the server did not declare the upload complete. Otherwise it returns r.
 func (r *Reply) whole() (*Reply, *upload.Failure) {
 	if !r.Accepted() || r.Left == 0 || declaresComplete(r.Header) {
 		return r, nil
@@ -65,7 +65,8 @@ func (r *Reply) Answer() *upload.Answer {
 	return &upload.Answer{Redacted: network.RedactedResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
 }
 
-// Located is like Answer, but adds the location of the result, without its query.
+// Located is like Answer, but also includes the Location header, which points to the result of the upload. The query is
+// removed from that URL.
 func (r *Reply) Located() *upload.Answer {
 	a := r.Answer()
 	if locations := r.Header["Location"]; len(locations) == 1 {
@@ -139,7 +140,7 @@ func (r *Reply) read(x *network.Exchange, stall time.Duration) {
 	}
 }
 
-// touching is a reader that resets a timer at each read.
+// touching is a reader that resets a timer on every read.
 type touching struct {
 	io.Reader
 	timer *time.Timer
@@ -152,7 +153,7 @@ func (t *touching) Read(p []byte) (int, error) {
 	return t.Reader.Read(p)
 }
 
-// declaresComplete reports whether Upload-Complete is the Boolean true.
+// declaresComplete reports whether the Upload-Complete header is set to true.
 func declaresComplete(h http.Header) bool {
 	item, err := httpsfv.UnmarshalItem(h.Values("Upload-Complete"))
 	if err != nil {

@@ -18,15 +18,16 @@ const (
 	s3InFlight    = 64 << 20
 )
 
-// presigned sends the parts of an S3 multipart upload, and completes the upload, with URLs that a
-// third party has signed.
+// presigned performs an S3 multipart upload using URLs that were presigned by a third party, both for the parts and for
+// completing the upload.
 type presigned struct{}
 
 func (presigned) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
 	return upload.Opened{}, nil
 }
 
-// find does not query the server, because only the transfer's record lists the parts that were sent.
+// find returns the offset saved in the session. It cannot ask the server, because there is no presigned URL for listing
+// the uploaded parts.
 func (presigned) find(_ context.Context, _ *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
 	return upload.Found{Offset: d.Session.Offset}, nil
 }

@@ -59,11 +59,12 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 	case root == "Error":
 		return nil, failedLate(r, code)
 	case r.Broken:
-		// The service responds with 200 before it knows the result.
+		// The outcome is unknown, because S3 sends status 200 before it knows the result and reports that only in the
+		// body.
 		e := errcode.Errorf(errcode.Reset, "server response was truncated")
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Unknown: true, Sent: true, Answer: r.Answer()}
 	case root == "" && d.Outgoing.Presigned.ObjectURL != "":
-		// The response did not come from S3, so check that the object exists.
+		// The response does not look like it came from S3, so check that the object exists.
 		f = r.Failed(errcode.UploadProtocol, "invalid S3 response to the complete upload request")
 		if _, f = p.object(ctx, c, d, parts, f); f != nil {
 			return nil, f
@@ -108,8 +109,8 @@ func failedLate(r *Reply, code string) *upload.Failure {
 	return f
 }
 
-// forgotten handles an "upload not found" response, which may mean that an earlier attempt completed the upload. sent
-// indicates whether this attempt sent any parts.
+// forgotten handles a response saying that the multipart upload does not exist, which may mean that an earlier attempt
+// has already completed it. sent is true if this attempt uploaded any parts, which rules that out.
 func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool, r *Reply) (*upload.Answer, *upload.Failure) {
 	e := &errcode.Error{
 		Code:    errcode.Status,
@@ -128,8 +129,8 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 	return nil, gone
 }
 
-// object checks whether the server has the object assembled from parts. If not, it returns the failure given as
-// otherwise.
+// object checks whether the upload has completed, by looking for an object with the expected size and ETag. If there is
+// none, it returns the failure given as otherwise.
 func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
 	object, f := c.sender.Deliver(ctx, d, Message{
 		Method:      http.MethodHead,
@@ -148,9 +149,9 @@ func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts 
 	return object.Answer(), nil
 }
 
-// madeOf reports whether an object's ETag may belong to these parts. If all ETags have the usual
-// form, the object's ETag is the MD5 of the parts' MD5s, followed by the number of parts. A plain
-// MD5 belongs to an object that was sent in one request.
+// madeOf reports whether an object's ETag is consistent with the object having been assembled from these parts. If all
+// ETags have the usual form, the object's ETag is the MD5 of the parts' MD5s, followed by the number of parts. A plain
+// MD5 indicates an object that was uploaded in a single request.
 func madeOf(etag string, parts []outgoing.SessionPart) bool {
 	sum, _, _ := strings.Cut(strings.Trim(etag, `"`), "-")
 	if _, ok := md5Of(sum); !ok {

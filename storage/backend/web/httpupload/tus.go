@@ -28,7 +28,7 @@ type tus struct{}
 const (
 	tusVersion = "1.0.0"
 	tusContent = "application/offset+octet-stream"
-	// statusChecksum is the status for a wrong Upload-Checksum.
+	// statusChecksum is the HTTP status that a tus server returns when the data does not match Upload-Checksum.
 	statusChecksum = 460
 )
 
@@ -195,7 +195,7 @@ type tusUpload struct {
 	override bool
 }
 
-// found queries the upload's current offset. It also returns the response.
+// found asks the server for the upload's current offset, and returns it along with the response.
 func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int64, *Reply, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: u.url, Header: tusHeader()})
 	switch {
@@ -204,8 +204,8 @@ func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		return 0, nil, r.Forgotten()
 	case r.Status == http.StatusForbidden && r.Header.Get("Tus-Resumable") != "" && r.Header.Get("Retry-After") == "":
-		// A 403 from the tus server itself means that the upload is gone. Any other 403 is caused by the credentials or
-		// by throttling.
+		// A 403 from the tus server itself means that the upload no longer exists. Any other 403 indicates bad
+		// credentials or throttling.
 		return 0, nil, r.Forgotten()
 	case !r.OK():
 		return 0, nil, tusRefused(r)
@@ -241,9 +241,8 @@ func (tus) send(ctx context.Context, c *Client, d *upload.Upload, from int64, p 
 	return u.send(ctx, c, d, from, p.Confirmed)
 }
 
-// send sends the content of an upload, starting at offset from within the upload. If the upload
-// needs no more bytes, for example because it is empty, send returns the response to a status
-// query.
+// send uploads the remaining content, starting at the given offset within the upload. If there is nothing left to send,
+// for example because the upload is empty, send queries the upload's status and returns that response.
 func (u *tusUpload) send(ctx context.Context, c *Client, d *upload.Upload, from int64, confirmed func(int64, time.Time)) (*upload.Answer, *upload.Failure) {
 	if from == u.size {
 		offset, r, f := u.found(ctx, c, d)
@@ -260,7 +259,7 @@ func (u *tusUpload) send(ctx context.Context, c *Client, d *upload.Upload, from 
 	return s.Send(d, from)
 }
 
-// patch appends n bytes to the upload. The parameter at is their offset within the upload.
+// patch sends a PATCH request that appends n bytes to the upload at the given offset.
 func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64) (chunkResult, *upload.Failure) {
 	header := tusHeader("Upload-Offset", strconv.FormatInt(at, 10), "Content-Type", tusContent)
 	if f := u.checksum(ctx, d, header, at, n); f != nil {
@@ -311,7 +310,7 @@ func (u *tusUpload) deliver(ctx context.Context, c *Client, d *upload.Upload, m 
 	return c.sender.Deliver(ctx, d, m)
 }
 
-// checksum sets Upload-Checksum, which requires reading the request's content an extra time.
+// checksum sets the Upload-Checksum header. Computing it requires an extra pass over the request's content.
 func (u *tusUpload) checksum(ctx context.Context, d *upload.Upload, header http.Header, at, n int64) *upload.Failure {
 	var h hash.Hash
 	switch d.Session.Checksum {
@@ -333,7 +332,7 @@ func (u *tusUpload) checksum(ctx context.Context, d *upload.Upload, header http.
 	return f
 }
 
-// discard uses the termination extension, which not every server supports.
+// discard deletes an unfinished upload using the tus termination extension, which not every server supports.
 func (tus) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
 	return c.abandon(ctx, d, url, tusHeader(), func(h http.Header) bool {
 		offset := h.Get("Upload-Offset")

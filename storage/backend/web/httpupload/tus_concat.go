@@ -18,20 +18,19 @@ import (
 )
 
 const (
-	// concatPart is the default size of a partial upload. For large files, the size grows up to concatPartMost.
+	// concatPart is the default size of a partial upload. Large files use larger parts, up to concatPartMost.
 	concatPart     = 16 << 20
 	concatPartMost = 32 << 20
 	// concatParts is the maximum number of partial uploads. Their URLs go into one header, and many
 	// servers limit a header to 8 KiB.
 	concatParts = 128
-	// concatInFlight limits the bytes in incomplete partial uploads, which are lost if the process
-	// is killed.
+	// concatInFlight limits the total size of unfinished partial uploads, because their data is lost if the process is
+	// killed.
 	concatInFlight = 64 << 20
 )
 
-// partSize returns the size of the partial uploads, which are sent in parallel and then
-// concatenated. It returns 0, for a sequential upload, if concatenation is not wanted, not
-// possible, or not useful.
+// partSize returns the size of the partial uploads, which are sent in parallel and then concatenated. It returns 0 if
+// the file should be uploaded sequentially because concatenation is disabled, unavailable or would not help.
 func (s *tusServer) partSize(d *upload.Upload) int64 {
 	automatic := min(max(concatPart, (d.Size+concatParts-1)/concatParts), concatPartMost)
 	size := cmp.Or(d.PartSize, automatic)
@@ -50,13 +49,14 @@ type joining struct {
 	parts []outgoing.SessionPart // in order
 }
 
-// concatenate sends the parts missing from the session and then concatenates all parts.
+// concatenate uploads any parts that are not yet recorded in the session, and then asks the server to concatenate all
+// parts.
 func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	s := newParts(d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
 	have, f := s.run(ctx, p.PartSent)
 	if f != nil {
-		// It does not matter whether the server executed the request. Sending a part twice is
-		// harmless; only a repeated concatenation would be visible.
+		// Treat the outcome as known even if the server may have received the part. Uploading a part twice is harmless;
+		// only repeating the concatenation would have a visible effect.
 		f.Unknown = false
 		return nil, f
 	}
@@ -64,8 +64,8 @@ func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Prog
 	return j.join(ctx)
 }
 
-// sendPartial creates and fills the upload for one part. No later attempt will resume that upload,
-// so sendPartial itself resumes it after an interruption, as long as it makes progress.
+// sendPartial creates a partial upload and sends its content. Later attempts cannot resume a partial upload, so
+// sendPartial resumes it after an interruption for as long as it keeps making progress.
 func sendPartial(ctx context.Context, c *Client, d *upload.Upload, part *outgoing.SessionPart) *upload.Failure {
 	var f *upload.Failure
 	part.Ref, _, f = createTus(ctx, c, d, part.Size, tusHeader("Upload-Concat", "partial"))
@@ -86,8 +86,8 @@ func sendPartial(ctx context.Context, c *Client, d *upload.Upload, part *outgoin
 	}
 }
 
-// discardPartial deletes a failed partial upload, because no record refers to it. If the deletion fails, the upload is
-// left to expire.
+// discardPartial deletes a failed partial upload, which nothing else keeps track of. If the deletion fails, the upload
+// is left to expire.
 func discardPartial(ctx context.Context, c *Client, d *upload.Upload, url string, f *upload.Failure) *upload.Failure {
 	if f != nil && ctx.Err() == nil {
 		_ = tus{}.discard(ctx, c, d, url)
@@ -95,8 +95,8 @@ func discardPartial(ctx context.Context, c *Client, d *upload.Upload, url string
 	return f
 }
 
-// join requests the concatenation of all parts. If the response is lost, the request may be repeated, because the final
-// upload's URL is unknown and only the parts can be queried.
+// join asks the server to concatenate all parts. If the response is lost, the request may be sent again, because
+// without the final upload's URL there is no way to check whether it succeeded.
 func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	paths := make([]string, len(j.parts))
 	for i, part := range j.parts {
@@ -138,8 +138,8 @@ func (j *joining) gone(ctx context.Context, refused *upload.Failure) *upload.Fai
 	return nil
 }
 
-// joined polls until the server finishes concatenating the parts. The server may continue after responding, and reports
-// Upload-Offset when it is done. joined returns the response to the concatenation request, with the URL of the final
+// joined polls until the server finishes concatenating the parts. The server may do this asynchronously, and reports
+// Upload-Offset once it is done. joined returns the response to the concatenation request, with the URL of the final
 // upload.
 func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload.Failure) {
 	at, e := resourceURL(j.d, r.URL, r.Header["Location"], func(url string) (int64, *upload.Failure) {
@@ -189,7 +189,7 @@ func (j *joining) look(ctx context.Context, url string) (*Reply, *upload.Failure
 	return j.c.sender.Deliver(ctx, j.d, Message{Method: http.MethodHead, URL: url, Header: tusHeader()})
 }
 
-// whole reports whether an upload contains all bytes of its parts.
+// whole reports whether a HEAD response shows that the concatenated upload is complete.
 func (j *joining) whole(head *Reply) (bool, *upload.Failure) {
 	size := strconv.FormatInt(j.d.Size, 10)
 	if length := head.Header.Get("Upload-Length"); length != "" && length != size {
@@ -198,7 +198,8 @@ func (j *joining) whole(head *Reply) (bool, *upload.Failure) {
 	return head.Header.Get("Upload-Offset") == size, nil
 }
 
-// pause waits before the next poll. The concatenation may still complete after polling has stopped.
+// pause waits before the next poll. On a timeout, it reports an unknown outcome, because the server may still complete
+// the concatenation.
 func (j *joining) pause(ctx context.Context, pause time.Duration, until time.Time) *upload.Failure {
 	if j.d.Ending() {
 		return upload.Stopping()

@@ -10,7 +10,8 @@ import (
 	"godwit/transfer/outgoing"
 )
 
-// whole uploads the whole content in one request, with PUT, POST or another method. Its progress cannot be queried.
+// whole is the upload protocol that sends all of the content in a single request, such as a PUT or POST. It cannot
+// query the server for progress.
 type whole struct{}
 
 func (whole) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {

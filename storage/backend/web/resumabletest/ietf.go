@@ -17,11 +17,10 @@ import (
 // interopVersion is the version of the draft that the server implements.
 const interopVersion = "8"
 
-// tellEvery is the number of bytes between two informational responses.
+// tellEvery is the number of bytes that the server receives between 104 progress responses.
 const tellEvery = 256 << 10
 
-// NewIETF starts a server of resumable uploads for HTTP
-// (draft-ietf-httpbis-resumable-upload) that ends with the test.
+// NewIETF starts a server that implements draft-ietf-httpbis-resumable-upload. The server is closed when the test ends.
 func NewIETF(tb testing.TB, opts Options) *Server {
 	tb.Helper()
 	return webtest.StartFor(tb, opts, startIETF).checkFaults(tb)
@@ -63,7 +62,7 @@ func (t *ietfServer) options(w http.ResponseWriter) {
 	w.WriteHeader(status)
 }
 
-// limit announces the server's limits.
+// limit sets the Upload-Limit response header.
 func (t *ietfServer) limit(w http.ResponseWriter) {
 	var all []string
 	for _, l := range []struct {
@@ -85,7 +84,7 @@ func (t *ietfServer) limit(w http.ResponseWriter) {
 	w.Header().Set("Upload-Limit", strings.Join(all, ", "))
 }
 
-// boolean reads a header that must be ?0 or ?1.
+// boolean parses a structured boolean header, which must be ?0 or ?1.
 func boolean(h http.Header, name string) (value, ok bool) {
 	v := h.Values(name)
 	return len(v) == 1 && v[0] == "?1", len(v) == 1 && (v[0] == "?0" || v[0] == "?1")
@@ -135,7 +134,7 @@ func (t *ietfServer) create(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusCreated)
 }
 
-// informed sends an informational response with the headers set so far.
+// informed sends a 104 informational response with the headers set so far.
 func informed(w http.ResponseWriter) {
 	w.Header().Set("Upload-Draft-Interop-Version", interopVersion)
 	w.WriteHeader(104)
@@ -225,7 +224,8 @@ func (t *ietfServer) append(w http.ResponseWriter, r *http.Request, u *upload, c
 	before := u.offset
 	last := u.offset
 	digest := r.Header.Get("Content-Digest")
-	// A damaged or truncated body is discarded if it has a digest, because it cannot be verified.
+	// If the request has a digest, keep its bytes only once they are verified, so that a damaged or truncated body is
+	// discarded.
 	kept := digest == ""
 	interim := t.interim() && kept && r.Method == http.MethodPatch
 	defer func() {

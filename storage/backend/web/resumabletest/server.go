@@ -21,16 +21,15 @@ type Options struct {
 	TLS, HTTP2 bool
 	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
-	// Dir is the folder in which content is kept, one file for each upload. If Dir is empty,
-	// content is kept in memory.
+	// Dir is the folder in which uploads are stored, one file per upload. If Dir is empty, they are kept in memory.
 	Dir string
 	// Extensions lists the tus extensions to offer; nil means all that the server implements.
 	Extensions []string
-	// Algorithms lists the algorithms of the tus checksum extension; nil means sha1 and sha256.
+	// Algorithms lists the algorithms offered by the tus checksum extension; nil means md5, sha1 and sha256.
 	Algorithms []string
-	// MaxSize, MaxAppend and MinAppend are limits in bytes, 0 for none.
+	// MaxSize, MaxAppend and MinAppend are size limits in bytes. Zero means no limit.
 	MaxSize, MaxAppend, MinAppend int64
-	// Expires is the announced lifetime of an upload; 0 announces none.
+	// Expires is the upload lifetime that the server advertises. If zero, no expiry is advertised.
 	Expires time.Duration
 	// Faults holds the initial faults.
 	Faults Faults
@@ -39,10 +38,10 @@ type Options struct {
 // Faults lists the faults that a test can inject into an upload server. The zero value is a server
 // without faults. Repeat counts may be [webtest.Always].
 type Faults struct {
-	// Status is an HTTP status that the server returns without reading the request body. It applies
-	// to requests whose method is Method; "" matches any method but OPTIONS. The first StatusAfter
-	// such requests pass, and the next StatusTimes requests get the status. RetryAfter, if not
-	// empty, is sent verbatim as Retry-After.
+	// Status is an HTTP status that the server returns without reading the request body. It applies to requests that
+	// match Method; an empty Method matches everything but OPTIONS. The first StatusAfter matching requests are handled
+	// normally, and the next StatusTimes requests get the status. RetryAfter, if not empty, is sent verbatim as
+	// Retry-After.
 	Status      int
 	StatusTimes int
 	StatusAfter int
@@ -54,8 +53,8 @@ type Faults struct {
 	// bytes. It applies CutTimes times.
 	CutAfter int64
 	CutTimes int
-	// LoseReplies is the number of requests with the method LoseMethod whose response is lost. The
-	// server executes such a request, and then closes the connection instead of responding.
+	// LoseReplies is the number of responses to drop for requests whose method is LoseMethod. The server executes the
+	// request and then closes the connection without responding.
 	LoseReplies int
 	LoseMethod  string
 	// Locked is the number of HEAD and PATCH requests that get status 423.
@@ -64,10 +63,10 @@ type Faults struct {
 	// reports the lower offset. It applies KeepTimes times.
 	KeepLess  int64
 	KeepTimes int
-	// Lie is added to the offset in a response to PATCH, LieTimes times.
+	// Lie is added to the offset that the server reports in its next LieTimes PATCH responses.
 	Lie      int64
 	LieTimes int
-	// Damage is the number of requests in whose content one bit is flipped.
+	// Damage is the number of request bodies to corrupt by flipping one bit.
 	Damage int
 	// NoPatch rejects PATCH with 405. POST with X-HTTP-Method-Override is still accepted.
 	NoPatch bool
@@ -85,7 +84,8 @@ type Faults struct {
 	MaxBody int64
 }
 
-// counted returns the descriptions of the faults that have a repeat count.
+// counted maps each fault's repeat counter to a description of the fault, for reporting faults that were never
+// triggered.
 func (f *Faults) counted() map[*int]string {
 	return map[*int]string{
 		&f.StatusTimes: fmt.Sprint("status ", f.Status),
@@ -98,15 +98,16 @@ func (f *Faults) counted() map[*int]string {
 	}
 }
 
-// Stored is an upload that a server has.
+// Stored describes an upload held by the server.
 type Stored struct {
 	// Path is the path of the upload's URL.
 	Path string
 	// Offset is the number of bytes received, and Length is the expected total.
 	Offset, Length int64
-	// Partial marks a part of another upload. Complete means that all bytes were received.
+	// Partial is set for a partial upload that is meant to be concatenated. Complete is set once all bytes have been
+	// received.
 	Partial, Complete bool
-	// Metadata is the Upload-Metadata (tus) or the Content-Disposition.
+	// Metadata is the value of the Upload-Metadata header for tus, or of Content-Disposition otherwise.
 	Metadata string
 	// ContentType is the content type of the creation request.
 	ContentType string
@@ -154,7 +155,7 @@ func start(opts Options, serve func(*Server) http.HandlerFunc) (*Server, error) 
 	}, webtest.Options{TLS: opts.TLS, HTTP2: opts.HTTP2, Addr: opts.Addr})
 }
 
-// Close cuts all connections and forgets everything.
+// Close closes all connections and discards all uploads.
 func (s *Server) Close() {
 	s.Server.Close()
 	s.connections.Wait()
@@ -173,7 +174,7 @@ func (s *Server) Close() {
 // URL returns the URL at which uploads are created.
 func (s *Server) URL() string { return s.Server.URL(Path) }
 
-// Set changes the faults of requests that begin from now on.
+// Set calls change to modify the faults. The changes apply to subsequent requests.
 func (s *Server) Set(change func(*Faults)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,13 +186,13 @@ func (s *Server) Set(change func(*Faults)) {
 	}
 }
 
-// checkFaults makes the test fail if a fault with a repeat count never applies. It returns s.
+// checkFaults arranges for the test to fail if a fault with a repeat count is never triggered. It returns s.
 func (s *Server) checkFaults(tb testing.TB) *Server {
 	s.Set(func(*Faults) { s.hits = faulttest.For(tb) })
 	return s
 }
 
-// spend is like [webtest.Spend], and counts the hit. The caller holds mu.
+// spend is like [webtest.Spend], but also records that the fault was triggered. The caller must hold mu.
 func (s *Server) spend(times *int) bool {
 	if !webtest.Spend(times) {
 		return false
@@ -200,8 +201,8 @@ func (s *Server) spend(times *int) bool {
 	return true
 }
 
-// Forget makes the uploads whose URLs end in suffix respond with status, 404 or 410, from now on.
-// An empty suffix matches all uploads.
+// Forget makes the server return the given status, 404 or 410, for all uploads whose URLs end in suffix. An empty
+// suffix matches all uploads.
 func (s *Server) Forget(status int, suffix string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -226,21 +227,21 @@ func (s *Server) Requests() []webtest.Request {
 	return slices.Clone(s.requests)
 }
 
-// Received is the number of content bytes that arrived, repeated ones included.
+// Received returns the total number of content bytes received, including duplicates.
 func (s *Server) Received() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.received
 }
 
-// Conflicts returns how many requests had an offset different from the upload's.
+// Conflicts returns the number of requests whose offset did not match the upload's current offset.
 func (s *Server) Conflicts() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.conflicts
 }
 
-// Uploads lists the uploads in order of creation, except the forgotten ones.
+// Uploads returns the uploads in creation order, omitting those that the server has forgotten.
 func (s *Server) Uploads() []Stored {
 	s.mu.Lock()
 	order := slices.Clone(s.order)
@@ -278,7 +279,7 @@ func (s *Server) record(r *http.Request) {
 	})
 }
 
-// injectFault responds with an injected status, if one is due.
+// injectFault responds with an injected error status if one applies to the request, and reports whether it did.
 func (s *Server) injectFault(w http.ResponseWriter, method string, length int64) bool {
 	status, after := s.striking(method, length)
 	if status == 0 {
@@ -311,7 +312,7 @@ func (s *Server) striking(method string, length int64) (status int, after string
 	return 0, ""
 }
 
-// loses closes the connection instead of responding, if that fault is due.
+// loses closes the connection without responding if the LoseReplies fault applies to the request.
 func (s *Server) loses(method string) {
 	s.mu.Lock()
 	lost := s.faults.LoseMethod == method && s.spend(&s.faults.LoseReplies)

@@ -19,16 +19,16 @@ import (
 
 const tusVersion = "1.0.0"
 
-// tusExtensions are the extensions of tus that the server has.
+// tusExtensions lists the tus extensions that the server implements.
 var tusExtensions = []string{"creation", "expiration", "checksum", "termination", "concatenation"}
 
-// NewTus starts a server of tus 1.0.0 that ends with the test.
+// NewTus starts a tus 1.0.0 server that is closed when the test ends.
 func NewTus(tb testing.TB, opts Options) *Server {
 	tb.Helper()
 	return webtest.StartFor(tb, opts, startTus).checkFaults(tb)
 }
 
-// startTus starts a server of tus 1.0.0; the caller closes it.
+// startTus starts a tus 1.0.0 server. The caller must close it.
 func startTus(opts Options) (*Server, error) {
 	if opts.Extensions == nil {
 		opts.Extensions = tusExtensions
@@ -344,7 +344,7 @@ func (r readerAt) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// metadataIsValid checks keys and values of an Upload-Metadata.
+// metadataIsValid reports whether value is a well-formed Upload-Metadata header.
 func metadataIsValid(value string) bool {
 	if value == "" {
 		return true

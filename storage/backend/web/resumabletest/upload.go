@@ -16,16 +16,16 @@ import (
 	"time"
 )
 
-// pieceSize is how much is read of a request at a time, in bytes.
+// pieceSize is the buffer size in bytes for reading a request body.
 const pieceSize = 32 << 10
 
-// upload is an upload that was created on the server. Only the request that holds the mutex busy
-// may use it. The fields gone and interrupt are guarded by the server's mutex instead.
+// upload is the server-side state of an upload. Its fields are guarded by busy, except for gone and interrupt, which
+// are guarded by the server's mutex.
 type upload struct {
 	s    *Server
 	path string
 	busy sync.Mutex
-	// interrupt ends the request that is under way, nil if there is none.
+	// interrupt aborts the request in progress. It is nil if there is none.
 	interrupt func()
 	gone      int
 
@@ -40,7 +40,7 @@ type upload struct {
 	reprDigest      string
 }
 
-// bytesHeld is content in a file or in memory.
+// bytesHeld stores an upload's content in a file or in memory.
 type bytesHeld struct {
 	file *os.File
 	mem  []byte
@@ -157,8 +157,8 @@ func (u *upload) stored() Stored {
 
 var errTooMuch = errors.New("more bytes than the upload is to have")
 
-// receive appends the body of a request, and calls told periodically with the offset. Bytes
-// received before an interruption are kept. After an injected cut, receive does not return.
+// receive appends the request body to the upload, and periodically calls told with the current offset. Bytes received
+// before an interruption are kept. If an injected fault drops the connection, receive does not return.
 func (u *upload) receive(r *http.Request, told func(offset int64)) error {
 	piece := make([]byte, pieceSize)
 	var came int64
@@ -192,9 +192,8 @@ func (u *upload) receive(r *http.Request, told func(offset int64)) error {
 	}
 }
 
-// cutBefore returns how many more bytes, at most n, may be read before the injected cut. The
-// argument came is the number of bytes read so far. When the cut is reached, cutBefore closes the
-// connection.
+// cutBefore returns how many more bytes, up to n, may be read before the CutAfter fault triggers, given the number of
+// bytes read so far. If none remain, it closes the connection.
 func (u *upload) cutBefore(came, n int64) int64 {
 	u.s.mu.Lock()
 	f := &u.s.faults
@@ -212,8 +211,7 @@ func (u *upload) cutBefore(came, n int64) int64 {
 	panic(http.ErrAbortHandler)
 }
 
-// dropped applies the KeepLess fault, if it is due, by discarding the end of the bytes just
-// received. The argument came is the number of bytes received.
+// dropped applies the KeepLess fault, if active, by discarding the tail of a request body of the given length.
 func (u *upload) dropped(came int64) {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()
@@ -222,7 +220,7 @@ func (u *upload) dropped(came int64) {
 	}
 }
 
-// lied returns the offset to report in a response.
+// lied returns the offset to report to the client, which is deliberately wrong if the Lie fault is active.
 func (u *upload) lied() int64 {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()
@@ -232,7 +230,7 @@ func (u *upload) lied() int64 {
 	return u.offset
 }
 
-// natural reads a header that must be a non-negative number.
+// natural parses a header that must be a non-negative integer.
 func natural(h http.Header, name string) (int64, bool) {
 	n, err := strconv.ParseInt(h.Get(name), 10, 64)
 	return n, err == nil && n >= 0 && len(h.Values(name)) == 1

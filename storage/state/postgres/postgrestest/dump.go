@@ -16,7 +16,7 @@ func (s *Server) Dump() ([]byte, error) {
 	return script, errors.Join(err, os.Remove(path))
 }
 
-// Restore runs a script that [Server.Dump] has returned.
+// Restore runs a script returned by [Server.Dump].
 func (s *Server) Restore(script []byte) error {
 	path := filepath.Join(s.dir, "restore.sql")
 	if err := os.WriteFile(path, script, 0o644); err != nil {

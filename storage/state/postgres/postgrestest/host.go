@@ -6,16 +6,16 @@ import (
 	"testing"
 )
 
-// Host is a folder in which a test sets up a server with shell commands, as its administrator would. The server
-// listens only on a socket in that folder.
+// Host simulates a database machine on which a test sets up a server using shell commands, as an administrator would.
+// The server listens only on a Unix socket in the host's folder.
 type Host struct {
-	// Dir is the home and working directory of all programs, and is first in their PATH.
+	// Dir is the home and working directory for commands run on the host. It is also the first entry in their PATH.
 	Dir string
-	// Env is the environment of all programs. It makes those of PostgreSQL use the host's server.
+	// Env is the environment for commands run on the host. It points the PostgreSQL tools at the host's server.
 	Env []string
 }
 
-// NewHost returns a host without a database. Its programs get env besides their own variables.
+// NewHost returns a host that has no database yet. The variables in env are added to its default environment.
 func NewHost(tb testing.TB, env []string) *Host {
 	tb.Helper()
 	server, err := command("", "postgres")
@@ -28,13 +28,13 @@ func NewHost(tb testing.TB, env []string) *Host {
 	return &Host{Dir: dir, Env: append(own, env...)}
 }
 
-// URL returns the URL of the database postgres.
+// URL returns the URL of the "postgres" database.
 func (h *Host) URL() string {
 	name, _ := h.Shell(`printf %s "$(id -un)"`)
 	return "postgres:///postgres?port=5432&host=" + h.Dir + "&user=" + name
 }
 
-// Shell runs a script as the user of the server, and returns its standard output and standard error.
+// Shell runs a script as the user that owns the server, and returns its standard output and standard error.
 func (h *Host) Shell(script string) (string, error) {
 	cmd, err := command(h.Dir, "sh", "-c", script)
 	if err != nil {

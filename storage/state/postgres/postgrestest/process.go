@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// nobody runs the servers in place of root, which they refuse.
+	// nobody is the user ID under which servers run when the tests run as root, because they refuse to run as root.
 	nobody = 65534
 	// waitTimeout is how long a server may take to start or to respond.
 	waitTimeout = 2 * time.Minute
@@ -26,7 +26,7 @@ const (
 // ErrNotInstalled means that a program is missing.
 var ErrNotInstalled = errors.New("is not installed")
 
-// Check fails a test after an error. If a program is missing, it calls [speedtest.Missing].
+// Check fails the test if err is not nil. If err indicates a missing program, it calls [speedtest.Missing].
 func Check(tb testing.TB, err error) {
 	tb.Helper()
 	if errors.Is(err, ErrNotInstalled) {
@@ -37,7 +37,7 @@ func Check(tb testing.TB, err error) {
 	}
 }
 
-// newFolder returns a folder that the user of the servers owns.
+// newFolder creates a temporary folder owned by the user that the servers run as.
 func newFolder() (string, error) {
 	dir, err := os.MkdirTemp("/tmp", "godwit-postgres-") // TMPDIR may be private
 	if err == nil && os.Getuid() == 0 {
@@ -46,7 +46,7 @@ func newFolder() (string, error) {
 	return dir, err
 }
 
-// command finds a program where Debian puts it, or on PATH.
+// command returns a command that runs program, looking for it in Debian's install locations and on PATH.
 func command(dir, program string, args ...string) (*exec.Cmd, error) {
 	candidates, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + program)
 	slices.Reverse(candidates)
@@ -73,7 +73,8 @@ func run(dir, program string, args ...string) error {
 	return nil
 }
 
-// serve starts a server and waits until it responds at url. The function stop ends it without a checkpoint.
+// serve starts a server and waits until it responds at url. The returned function stops the server without a
+// checkpoint.
 func serve(url, dir, program string, args ...string) (stop func(), err error) {
 	cmd, err := command(dir, program, args...)
 	if err != nil {
@@ -82,7 +83,7 @@ func serve(url, dir, program string, args ...string) (stop func(), err error) {
 	return start(cmd, url)
 }
 
-// start is like serve, for a prepared command.
+// start is like serve, but takes an existing command.
 func start(cmd *exec.Cmd, url string) (stop func(), err error) {
 	var output bytes.Buffer
 	cmd.Stderr = &output

@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// attributes make a server end with this process, even after a kill.
+// attributes returns process attributes that make a server exit when this process does, even if this process is killed.
 func attributes() *syscall.SysProcAttr {
 	a := &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
 	if os.Getuid() == 0 {

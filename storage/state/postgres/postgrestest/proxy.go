@@ -15,22 +15,24 @@ import (
 // changedRows matches the tag of a command that changed at least one row.
 var changedRows = regexp.MustCompile(`^(INSERT 0|UPDATE|DELETE) [1-9]`)
 
-// Proxy forwards connections without TLS to a server, and injects faults. It is safe for concurrent use.
+// Proxy forwards plaintext connections to a server and injects faults. It is safe for concurrent use.
 type Proxy struct {
-	// Addr is where it listens.
+	// Addr is the address that the proxy listens on.
 	Addr string
-	// LoseEvery is n if every nth commit of a change ends its connection instead of being reported, or 0.
+	// LoseEvery makes the proxy drop the connection instead of acknowledging every nth commit that changed rows. Zero
+	// disables this fault.
 	LoseEvery atomic.Int64
-	// Lost has as its keys the notices of these transactions, with which a trigger can name the changes.
+	// Lost is the set of notice messages raised by transactions whose commit reply was dropped. A trigger can raise
+	// notices to identify the affected changes.
 	Lost sync.Map
 
 	listener net.Listener
 	commits  atomic.Int64
-	// clients holds the open connections, each with whether it is silenced.
+	// clients maps each open connection to whether its responses are being discarded.
 	clients sync.Map
 }
 
-// NewProxy serves a listener until Close.
+// NewProxy returns a proxy that forwards connections from listener to server until it is closed.
 func NewProxy(listener net.Listener, server string) *Proxy {
 	p := &Proxy{Addr: listener.Addr().String(), listener: listener}
 	go func() {
@@ -52,7 +54,7 @@ func (p *Proxy) Drop() {
 	}
 }
 
-// Silence leaves the current connections open, but they never deliver a response again.
+// Silence stops delivering responses on all current connections, but leaves them open.
 func (p *Proxy) Silence() {
 	for client := range p.clients.Range {
 		p.clients.CompareAndSwap(client, false, true)
@@ -80,7 +82,7 @@ func (p *Proxy) forward(client net.Conn, addr string) {
 	p.respond(client, bufio.NewReader(server))
 }
 
-// respond forwards the messages of the server until the connection must end.
+// respond forwards the server's messages to the client until an error or an injected fault ends the connection.
 func (p *Proxy) respond(client net.Conn, server *bufio.Reader) {
 	const headerSize = 5 // the type and the length
 	changed := false

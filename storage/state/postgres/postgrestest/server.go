@@ -18,30 +18,31 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// User and Password are the login of the superuser of every server.
+// User and Password are the superuser credentials for all test servers.
 const (
 	User     = "tester"
 	Password = "database-secret"
 )
 
-// URL returns the URL of the database at an address. It has a query, so more parameters follow an "&".
+// URL returns the URL of the database at addr. The URL already has a query, so append further parameters with "&".
 func URL(addr string) string {
 	return "postgres://" + User + ":" + Password + "@" + addr + "/postgres?sslmode=disable"
 }
 
-// Server is an instance of PostgreSQL 15 or later. Its default collation is not the byte order.
+// Server is an instance of PostgreSQL 15 or later. Its default collation does not sort strings in byte order.
 type Server struct {
 	// Addr is its "127.0.0.1:port".
 	Addr string
 
-	// Settings are further arguments for the next start, such as "--fsync=on".
+	// Settings holds extra command-line arguments, such as "--fsync=on", that take effect the next time the server
+	// starts.
 	Settings []string
 
 	dir  string
 	stop func()
 }
 
-// New starts a server for one test.
+// New starts a server that is closed when the test ends.
 func New(tb testing.TB) *Server {
 	tb.Helper()
 	speedtest.Full(tb)
@@ -51,7 +52,7 @@ func New(tb testing.TB) *Server {
 	return s
 }
 
-// Open starts a server, which the caller closes.
+// Open starts a server. The caller must close it.
 func Open() (*Server, error) {
 	return open(func(dir string) error {
 		if err := os.WriteFile(filepath.Join(dir, "password"), []byte(Password), 0o644); err != nil {
@@ -89,7 +90,8 @@ func open(initialize func(dir string) error) (*Server, error) {
 	return s, nil
 }
 
-// Start starts the server again after Crash. It runs without fsync, which only a crash of the machine needs.
+// Start restarts the server after Crash. It runs with fsync disabled, because fsync matters only if the whole machine
+// crashes.
 func (s *Server) Start() (err error) {
 	host, port, _ := net.SplitHostPort(s.Addr)
 	args := []string{"-D", "data", "-h", host, "-p", port, "--unix-socket-directories=", "--fsync=off", "--shared-buffers=16MB"}
@@ -97,14 +99,14 @@ func (s *Server) Start() (err error) {
 	return err
 }
 
-// Crash ends the server at once. What it has not written to its log is lost.
+// Crash stops the server immediately. Changes that are not yet in its write-ahead log are lost.
 func (s *Server) Crash() {
 	if s.stop != nil {
 		s.stop()
 	}
 }
 
-// Close ends the server and removes its files.
+// Close stops the server and removes its files.
 func (s *Server) Close() {
 	s.Crash()
 	_ = os.RemoveAll(s.dir)
