@@ -70,7 +70,8 @@ func (f Folder) file(dest, name string) string {
 	return f.named(dest, name)
 }
 
-// named appends name to path if path is a folder.
+// named returns the destination path for a file called name. If path is a folder, the file is placed inside it;
+// otherwise path is returned unchanged.
 func (f Folder) named(path, name string) string {
 	if strings.HasSuffix(path, "/") || f.isFolder(path) {
 		return strings.TrimSuffix(path, "/") + "/" + name
@@ -78,7 +79,8 @@ func (f Folder) named(path, name string) string {
 	return path
 }
 
-// object appends name to key if key is a bucket or ends with a slash.
+// object returns the destination, as BUCKET/KEY, for a file called name. If key is only a bucket name or ends with a
+// slash, name is appended; otherwise key is returned unchanged.
 func object(key, name string) string {
 	if !strings.Contains(key, "/") {
 		key += "/"
@@ -102,7 +104,8 @@ func CurrentFolder() (Folder, error) {
 type folderCheck struct {
 	path   string
 	answer bool
-	// parent is the parent folder of the last path. If it is missing, paths inside it need no stat call.
+	// parent is the parent folder of the last path checked. If it does not exist, other paths inside it can skip the
+	// stat call.
 	parent        string
 	parentMissing bool
 }

@@ -18,14 +18,16 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Places converts a command's location arguments to endpoints: it resolves NAME:PATH and applies the S3 flags. Remotes
-// are recognized only after [Places.Connect]. Places is not safe for concurrent use.
+// Places converts a command's source and destination arguments to endpoints. It resolves the REMOTE:PATH syntax and
+// applies the S3 flags. Remotes are recognized only after [Places.Connect] is called. Places is not safe for concurrent
+// use.
 type Places struct {
 	// Endpoint, Profile, Payer and Unsigned hold the S3 flags, which apply to locations without a remote.
 	Endpoint, Profile, Payer string
 	Unsigned                 bool
-	// TypedEndpoint and TypedProfile report whether the flag was given on the command line. A value from the
-	// environment applies only to S3, so that an S3 server never receives another store's token.
+	// TypedEndpoint and TypedProfile report whether the corresponding flag was given on the command line rather than in
+	// the environment. Values from the environment apply only to S3, so that a token for another kind of object store
+	// is never sent to an S3 server.
 	TypedEndpoint, TypedProfile bool
 
 	get func(name string) (*pb.Remote, error)
@@ -161,7 +163,8 @@ func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
 		from.Profile = ""
 	}
 	if TakesFlags(source) && TakesFlags(destination) && first != place.SchemeOf(destination.GetUrl()) {
-		// Between different kinds of stores, requester pays applies only to the first endpoint that supports it.
+		// If the source and destination are different kinds of object store, apply the requester-pays setting only to
+		// the first one that supports it.
 		from.RequesterPays = from.RequesterPays && first.RequesterPays
 		to.RequesterPays = to.RequesterPays && !from.RequesterPays
 	}

@@ -8,9 +8,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// LiteralURLs returns alternative interpretations of a file server URL that contains percent escapes. [CompleteExact]
-// treats them as escapes, but a name copied from a listing is not encoded. Such a name may follow an encoded folder, so
-// one URL is returned for each path element with an escape.
+// LiteralURLs returns alternative forms of a file server URL in which percent signs are taken literally.
+// [CompleteExact] treats them as escapes, but a name copied from a listing is not percent-encoded. The user may have
+// appended such a name to an encoded folder URL, so the result has one URL for each path element at which the literal
+// part could begin.
 func LiteralURLs(arg string) (urls []string) {
 	if _, err := url.PathUnescape(arg); err != nil || !place.SchemeOf(CompleteExact(arg)).ServesFiles() {
 		return nil

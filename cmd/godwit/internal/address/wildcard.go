@@ -13,10 +13,11 @@ import (
 // Wildcard is a source whose path contains *, ? or [. The path is split before the first element
 // with such a character.
 type Wildcard struct {
-	// Folder is the part of the source before the split, in the same notation as the source.
+	// Folder is the part of the source before the first path element with a wildcard, in the same notation as the
+	// source.
 	Folder string
-	// Name is the rest of the path, unescaped. It is needed if the path turns out to be the literal
-	// name of a file.
+	// Name is the unescaped remainder of the path after Folder. It is used if the wildcard turns out to be a literal
+	// file name.
 	Name string
 	// HasStar reports whether the pattern contains *.
 	HasStar bool
@@ -26,7 +27,7 @@ type Wildcard struct {
 }
 
 var (
-	// notWildcards escapes the characters that are special in filters but not in a source.
+	// notWildcards escapes the characters that are special in filter patterns but literal in a source argument.
 	notWildcards = strings.NewReplacer(`\`, `\\`, "{", `\{`, "}", `\}`)
 	// escapedWildcards converts percent-encoded wildcard characters to filter escapes, so that they
 	// match literally.

@@ -60,8 +60,8 @@ func newLinkClose(a *cli.App) *cobra.Command {
 	}, new(string))
 }
 
-// newLinkCommand returns a command that opens a network link for the duration in span, or closes
-// the link if span is empty.
+// newLinkCommand configures cmd to open a network link for the duration in *span, the value of --for. If *span is
+// empty, the command closes the link instead.
 func newLinkCommand(a *cli.App, cmd *cobra.Command, span *string) *cobra.Command {
 	var t session.Target
 	cmd.Args = cli.Arguments(1, 1)
@@ -109,7 +109,8 @@ func linkTable(w io.Writer, links []*pb.Link) {
 	tb.Print(w)
 }
 
-// linkPrice returns the cost of the used part of the budget or, without a budget, the cost of 1 GB.
+// linkPrice formats the cost of the traffic counted against a network link's budget. If the link has no budget, it
+// formats the price per GB.
 func linkPrice(l *pb.Link) string {
 	switch {
 	case l.GetPrice() == 0:

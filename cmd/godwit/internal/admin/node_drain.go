@@ -82,8 +82,8 @@ type drainer interface {
 	Drain(ctx context.Context, name string) (*pb.Node, error)
 }
 
-// followDrain drains a node and periodically prints its remaining load. begun reports whether the drain may have
-// started.
+// followDrain drains a node and periodically prints how many shards and jobs it has left. begun reports whether the
+// drain request was sent, in which case the drain may be in progress even if there is an error.
 func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (drained *pb.Node, begun bool, err error) {
 	before, err := c.Node(ctx, name)
 	if err != nil {

@@ -13,19 +13,20 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// Transfers is a transfer service in memory that runs nothing. It treats two requests for a
-// transfer as equal if their methods are equal. It is not safe for concurrent use.
+// Transfers is an in-memory fake of the transfer service. It stores transfers but does not run them. To decide whether
+// a request matches an existing transfer with the same ID, it compares only their methods. It is not safe for
+// concurrent use.
 type Transfers struct {
 	godwitv1connect.UnimplementedTransferServiceHandler
 	ByID map[string]*pb.Transfer
-	// Log records the changes. Lists counts the list requests.
+	// Log records the calls that modify transfers. Lists is the number of list requests received.
 	Log   []string
 	Lists int
 	// Busy is the id of a transfer whose destination is being written by another transfer.
 	Busy string
 }
 
-// Refusal returns the error with which a server refuses a call.
+// Refusal returns the error that a server would return when rejecting a call.
 func Refusal(code connect.Code, name string) error {
 	e := connect.NewError(code, errors.New(name))
 	d, err := connect.NewErrorDetail(&pb.Error{Code: name, Message: name})
@@ -73,7 +74,8 @@ func (s *Transfers) ListTransfers(_ context.Context, r *connect.Request[pb.ListT
 	return connect.NewResponse(list), nil
 }
 
-// WatchTransfers sends the state of one transfer. If the transfer has the label "next", it then changes to that status.
+// WatchTransfers sends the state of the first requested transfer. If the transfer has a "next" label, WatchTransfers
+// then sets its status to the label's value and sends it again.
 func (s *Transfers) WatchTransfers(_ context.Context, r *connect.Request[pb.WatchTransfersRequest], out *connect.ServerStream[pb.WatchTransfersResponse]) error {
 	t := s.ByID[r.Msg.GetIds()[0]]
 	next := t.GetLabels()["next"]
@@ -123,7 +125,7 @@ func (s *Transfers) ReadTransfer(_ context.Context, r *connect.Request[pb.ReadTr
 	return out.Send(&pb.ReadTransferResponse{Data: []byte("0123456789")[r.Msg.GetOffset():]})
 }
 
-// FindResult responds that no result is current, and that no source has changed.
+// FindResult always responds that there is no up-to-date result and that the source has not changed.
 func (*Transfers) FindResult(context.Context, *connect.Request[pb.FindResultRequest]) (*connect.Response[pb.FindResultResponse], error) {
 	return connect.NewResponse(&pb.FindResultResponse{SourceChanged: new(false)}), nil
 }

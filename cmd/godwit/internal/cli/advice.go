@@ -54,8 +54,8 @@ func (a *App) Given(name string) bool {
 	})
 }
 
-// Offers reports whether a flag can be added to the command line: the command accepts the flag, and
-// it is repeatable or not given yet.
+// Offers reports whether a hint may suggest the named flag. That is the case if the command accepts the flag and the
+// flag is either repeatable or not already set.
 func (a *App) Offers(name string) bool {
 	if a.Command == nil {
 		return true
@@ -79,8 +79,8 @@ func (a *App) movesFolder() bool {
 	return a.Given("remove-source") || a.Given("archive-dir") || (a.isOneOf("mv") && a.Given("recursive"))
 }
 
-// adviceWithout lists the error codes whose hint mentions a flag, along with an alternative hint for commands that do
-// not offer that flag.
+// adviceWithout maps error codes whose hint mentions a flag to an alternative hint, which is shown if that flag cannot
+// be suggested for the current command line; see [App.Offers].
 var adviceWithout = map[errcode.Code]struct{ flag, advice string }{
 	errcode.DestExists:     {"if-exists", "Choose a different destination, or move the existing file."},
 	errcode.DestChanged:    {"compare", "To replace the modified file, use 'godwit sync --compare checksum'."},

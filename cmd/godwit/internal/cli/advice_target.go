@@ -15,8 +15,8 @@ var targetFlags = []string{"server", "namespace", "data-dir", "keys-dir", "api-t
 // advisedCommand matches a subcommand in quotes or after a colon, up to the punctuation that follows it.
 var advisedCommand = lazyregexp.New(`(?m)('|: |then )godwit ([a-z]+ [a-z]+(?: [^\s',;]+)*)('|[,;] |$)`)
 
-// WithTarget adds this command's target flags to every subcommand suggested in text, so that the suggestions use the
-// same server or data folder.
+// WithTarget rewrites the godwit commands suggested in text so that they use the same server or data folder as the
+// current command. It does so by appending flags such as --server.
 func (a *App) WithTarget(text string) string {
 	if a.Command == nil || a.RootFor == nil {
 		return text
@@ -48,8 +48,8 @@ func (a *App) missingTargetFlags(words []string) []string {
 	return a.givenTargetFlags(advised, words)
 }
 
-// givenTargetFlags returns the target flags from the current command line that advised accepts and that are not already
-// in words.
+// givenTargetFlags returns the flags on the current command line that select the server or data folder. It includes
+// only flags that the suggested command accepts and that are not already in words.
 func (a *App) givenTargetFlags(advised *cobra.Command, words []string) (flags []string) {
 	args := a.flagArguments() // parsing may have failed
 	for i, arg := range args {

@@ -48,8 +48,8 @@ type App struct {
 	Args           []string
 	// Command is the running command. It is set once the flags are parsed.
 	Command *cobra.Command
-	// RootFor builds a root command that includes the subcommand selected by args. It is needed because Command's root
-	// omits the other top-level commands.
+	// RootFor builds a root command that includes the subcommand selected by args. Command.Root cannot be used for
+	// this, because it contains only the top-level command that is running.
 	RootFor func(args []string) *cobra.Command
 	// Version is the program version.
 	Version string
@@ -58,7 +58,7 @@ type App struct {
 	// HTTPClient sends the requests to --server. It is nil except in a simulation.
 	HTTPClient *http.Client
 
-	// files caches ReadOnce results, as one function per path.
+	// files caches the results of ReadOnce. It maps each path to a function that returns the file's content.
 	files sync.Map
 	// layouts holds the layouts registered with SetHelpLayout.
 	layouts map[*cobra.Command]HelpLayout

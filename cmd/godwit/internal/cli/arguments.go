@@ -14,7 +14,8 @@ import (
 // maxSuggestions is the maximum number of similar commands suggested in an error.
 const maxSuggestions = 2
 
-// synonyms lists other words that users might type for each subcommand. The first row whose command exists applies.
+// synonyms lists other words that users might type for each subcommand. If a word appears in several rows, the first
+// one that names an existing subcommand is used.
 var synonyms = []struct{ command, words string }{
 	{"show", "status info describe inspect get view stat"},
 	{"rm", "delete del remove destroy forget"},
@@ -39,8 +40,8 @@ func Synonym(cmd *cobra.Command, word string) string {
 	return ""
 }
 
-// SimilarCommands returns the subcommands for which word may be a synonym or a misspelling. The first letter of a
-// misspelling must match, because all short words are within two edits of each other.
+// SimilarCommands returns the subcommands that the user may have meant by word, either as a synonym or as a typo. A
+// typo must have the right first letter, because edit distance alone would match almost any short word.
 func SimilarCommands(cmd *cobra.Command, word string) []string {
 	if meant := Synonym(cmd, word); meant != "" {
 		return []string{meant}
@@ -83,8 +84,8 @@ func UnknownCommand(cmd *cobra.Command, word string, rest ...string) error {
 	return Usagef("unknown command %q; %s", word, hint)
 }
 
-// CorrectedCommand returns the command line to suggest for the named subcommand. It keeps args only if they are a
-// single ID that the subcommand accepts; other arguments may contain secrets.
+// CorrectedCommand returns the command line to suggest for the named subcommand. It includes args only if they consist
+// of a single ID that the subcommand accepts, because other arguments may contain secrets.
 func CorrectedCommand(cmd *cobra.Command, name string, args []string) string {
 	sub, _, _ := cmd.Find([]string{name}) // the caller already found the subcommand
 	list, _, _ := cmd.Find([]string{"ls"})

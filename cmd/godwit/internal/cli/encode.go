@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// encode includes default values, so that a script finds every field regardless of its value.
+// encode marshals m as JSON. Fields with default values are included so that scripts can rely on their presence.
 func encode(m proto.Message) []byte {
 	text, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(m)
 	if err != nil {
@@ -21,8 +21,7 @@ func encode(m proto.Message) []byte {
 	return text
 }
 
-// CompactJSON returns m as one line of JSON. White space is removed because the library varies it
-// on purpose.
+// CompactJSON returns m as a single line of JSON. It strips white space because protojson deliberately randomizes it.
 func CompactJSON(m proto.Message) string {
 	var b bytes.Buffer
 	if err := json.Compact(&b, encode(m)); err != nil {
@@ -43,9 +42,9 @@ func indentJSON(doc []byte) ([]byte, error) {
 	return escapeHidden(b.Bytes()), nil
 }
 
-// escapeHidden escapes characters that a terminal interprets and JSON leaves unescaped: control
-// characters other than the first 32 of ASCII, and text direction marks. In JSON they occur only
-// inside strings, so the document keeps its meaning.
+// escapeHidden escapes the characters that JSON leaves unescaped but a terminal would interpret: control characters
+// above U+001F and text direction marks. These can appear only inside JSON strings, so escaping them does not change
+// the document's meaning.
 func escapeHidden(doc []byte) []byte {
 	if bytes.IndexFunc(doc, isTerminalControl) < 0 {
 		return doc

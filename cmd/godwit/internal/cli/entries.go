@@ -76,7 +76,7 @@ func (a *App) Stream(produce func(write func(line string) error) error) error {
 }
 
 func (a *App) stream(produce func(*lineBuffer) error) error {
-	// Without a handler, SIGPIPE would kill the process, whose node may be serving other commands.
+	// Catch SIGPIPE so that it does not kill the process, which may be hosting a node that other commands are using.
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
 	defer signal.Stop(broken)

@@ -15,8 +15,8 @@ func EnvVariable(flag string) string {
 	return "GODWIT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// FromEnvironment fills the flags that the command line did not set. Such a flag is treated as
-// given, so it also takes precedence over the configuration file.
+// FromEnvironment sets flags from their environment variables, unless they were given on the command line. Such flags
+// are marked as changed, so they take precedence over the configuration file.
 func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) error {
 	var failed error
 	flags.VisitAll(func(f *pflag.Flag) {

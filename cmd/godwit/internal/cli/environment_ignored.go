@@ -12,8 +12,8 @@ const selectionFlags = "include exclude include-from exclude-from files-from min
 // for a service must not disable certificate verification in get.
 const curlFlags = "url cookie data-raw data-binary compressed globoff insecure"
 
-// withoutVariable lists, by command, the flags that have no environment variable. Other commands had these
-// flags first, and a variable that a script sets for those must not change what this command does.
+// withoutVariable lists, by command, the flags that cannot be set from the environment. These flags existed on other
+// commands first, so existing scripts may set the variables without intending to affect the listed command.
 var withoutVariable = map[string]string{
 	"get":         selectionFlags + " dry-run sort-first slots webhook webhook-secret-file " + curlFlags,
 	"put":         "dry-run s3-header slots webhook webhook-secret-file",
@@ -45,8 +45,8 @@ func (a *App) LookupFor(cmd *cobra.Command) func(string) (string, bool) {
 	for flag := range strings.FieldsSeq(withoutVariable[path]) {
 		ignored[EnvVariable(flag)] = true
 	}
-	// A --then command inherits these variables and may itself run godwit. In that case GODWIT_STATUS is not a transfer
-	// filter, and GODWIT_THEN would rerun the command forever.
+	// A command started by --then may itself run godwit, which then inherits GODWIT_STATUS and GODWIT_THEN. Ignore
+	// both: the first is not meant as a --status filter, and the second would rerun the command forever.
 	if task, isTask := a.Lookup("GODWIT_TASK_ID"); isTask {
 		ignored[EnvVariable("status")] = true
 		ignored[EnvVariable("then")] = true

@@ -78,7 +78,7 @@ func (e *exitError) Unwrap() error { return e.error }
 // WithExit wraps err with a different exit code.
 func WithExit(err error, exit int) error { return &exitError{err, exit} }
 
-// codelessError is an error whose code is printed only in JSON.
+// codelessError wraps an error whose error code is printed in JSON output but not in text output.
 type codelessError struct{ error }
 
 func (c codelessError) Unwrap() error { return c.error }
@@ -159,7 +159,8 @@ func Describe(err error) *pb.Error {
 	}
 }
 
-// withID returns e's message, prefixed with the object's ID if the error is about that object's state.
+// withID returns e's message. If the error is about the state of a specific resource, the message is prefixed with that
+// resource's ID.
 func withID(e *client.Error) string {
 	aboutState := []errcode.Code{errcode.State, errcode.Stale, errcode.IDConflict, errcode.NoResult, errcode.Paused, errcode.Offset}
 	if slices.Contains(aboutState, errcode.Code(e.Code)) && e.ID != "" && !slices.Contains(strings.Fields(e.Message), e.ID) {

@@ -9,7 +9,7 @@ import (
 // maxSecretFile is the maximum number of bytes read from a secret file.
 const maxSecretFile = 64 << 10
 
-// ReadSecret reads the first secret of a file with one secret per line. It returns "" if there is none.
+// ReadSecret returns the first secret from a file that contains one secret per line. It returns "" if there is none.
 func ReadSecret(flag, name string) (string, error) {
 	content, err := File{Flag: flag, Name: name}.Head(maxSecretFile)
 	if err != nil {

@@ -21,7 +21,8 @@ var flagShape = lazyregexp.New(`^(--|(--[a-z][a-z0-9-]*|-[A-Za-z]+)(=.*)?)$`)
 // -OLC-.
 var curlSwitches = lazyregexp.New(`^([fksvRS]+|[fksvRS]*C-|[gqIN]|[fgiknqsvINRSZ46]*[JL#][fgiknqsvIJLNRSZ46#]*(C-?)?)$`)
 
-// swallowed is a flag value that was probably meant to be another flag.
+// swallowed describes a flag that was probably consumed by mistake as the value of the preceding flag, because the user
+// omitted that flag's value.
 type swallowed struct {
 	flag  *pflag.Flag
 	value string
@@ -74,9 +75,9 @@ func valueFlag(flags *pflag.FlagSet, arg string) (flag *pflag.Flag, rest string)
 	return nil, ""
 }
 
-// checkSwallowed checks for flag values that look like flags. Commands that can remove or replace files reject all of
-// them, because the lost flag may be --dry-run. Other commands reject only values that match their own flags, and warn
-// about the rest.
+// checkSwallowed checks for flag values that look like flags, which suggests that the user omitted a value. Commands
+// that can remove or replace files reject all such values, because the consumed flag might be --dry-run. Other commands
+// reject only values that match one of their own flags, and warn about the rest.
 func (a *App) checkSwallowed() error {
 	destroys := a.isOneOf("cp mv sync") || a.Command.Name() == "rm"
 	for _, s := range swallowedFlags(a.Command.Flags(), a.Args) {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// ForeignFlags returns the names of other programs' flags that have a hint.
+// ForeignFlags returns the names of the flags from other tools for which godwit prints a hint.
 func ForeignFlags() (names []string) {
 	for _, h := range flagHints {
 		names = append(names, strings.Fields(h.names)...)
@@ -20,7 +20,7 @@ func ForeignFlags() (names []string) {
 	return names
 }
 
-// ForeignCommands returns the names of other programs' commands that have a hint.
+// ForeignCommands returns the names of the commands from other tools for which godwit prints a hint.
 func ForeignCommands() (names []string) {
 	for _, c := range foreignCommands {
 		names = append(names, strings.Fields(c.names)...)
@@ -53,7 +53,9 @@ func (a *App) foreignFlagAdvice(name, value string) string {
 	return none
 }
 
-// adapt adjusts a hint to the current command line. It returns "" if the hint does not apply.
+// adapt adjusts the hint for another tool's flag so that it does not suggest a godwit flag that is unavailable or
+// already set. in lists the commands that the hint is meant for. It returns "" if the hint does not apply to the
+// current command.
 func (a *App) adapt(in, advice string) string {
 	if in != "" && !a.isOneOf(in) {
 		return ""
@@ -73,8 +75,9 @@ func (a *App) adapt(in, advice string) string {
 	return ""
 }
 
-// CheckLookalikes returns an error if an argument is another program's flag that godwit would misread, or if a flag was
-// consumed as another flag's value. invalid indicates that the command has too few or too many arguments.
+// CheckLookalikes returns an error if an argument is a flag from another tool that means something different in godwit,
+// or if a flag was consumed as another flag's value. invalid indicates that the command has the wrong number of
+// arguments.
 func (a *App) CheckLookalikes(cmd *cobra.Command, invalid bool) error {
 	a.Command = cmd
 	err := a.lookalikeError(func(flag string, certain bool) bool {
@@ -94,15 +97,16 @@ func (a *App) namesNamespace() bool {
 	return flag != nil && flag.Value.String() != "" && flag.Value.String() != variable
 }
 
-// isNoDestination reports whether arg cannot be DEST, like the 16 in "get URL -s 16".
+// isNoDestination reports whether arg, such as the 16 in "get -s 16 URL", cannot be the destination. A destination must
+// be the last argument, and there must also be a source.
 func isNoDestination(a *App, arg string) bool {
 	args := a.Command.Flags().Args()
 	hasSource := len(args) > 1 || a.Given("input-file")
 	return !hasSource || len(args) == 0 || args[len(args)-1] != arg
 }
 
-// isNoList reports whether the named file, whose name suggests a private key, is really a key or is missing, and so
-// cannot be an input list.
+// isNoList reports whether a file passed as an input list was probably meant as a private key, as in scp. It is called
+// for names that look like key files, and returns true if the file contains a PEM header or cannot be opened.
 func isNoList(_ *App, name string) bool {
 	const header = "-----BEGIN "
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
@@ -117,8 +121,9 @@ func isNoList(_ *App, name string) bool {
 	return strings.Contains(string(start), header)
 }
 
-// lookalikeError returns an error for the first lookalike that is on the command line and that suspected accepts, or
-// nil if there is none.
+// lookalikeError looks for a flag on the command line that means something different in another tool, and returns an
+// error that explains the difference. Only flags for which suspected returns true are considered. It returns nil if
+// there are none.
 func (a *App) lookalikeError(suspected func(flag string, certain bool) bool) error {
 	args := append(a.flagArguments(), "")
 	for _, l := range lookalikes {
@@ -144,7 +149,8 @@ func (a *App) lookalikeError(suspected func(flag string, certain bool) bool) err
 	return nil
 }
 
-// lookalikeAdvice returns l's hint if l matches arg and the argument after it, and "" otherwise.
+// lookalikeAdvice returns the hint to show if arg, followed by next, is the other tool's flag that l describes.
+// Otherwise it returns "".
 func (a *App) lookalikeAdvice(l lookalike, arg, next string) string {
 	if !regexp.MustCompile("^" + l.typed).MatchString(arg + " " + next) {
 		return ""

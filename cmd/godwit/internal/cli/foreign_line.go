@@ -8,14 +8,14 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// This file finds all other programs' flags on a command line, so that a single error can list their godwit
+// This file detects flags from other tools on the command line, so that a single error can list all their godwit
 // equivalents.
 
-// foreignFlag is another program's flag as typed, without its value, and its hint.
+// foreignFlag holds a flag from another tool, as typed but without its value, and the hint to show for it.
 type foreignFlag struct{ typed, advice string }
 
-// foreignError returns a usage error for one flag, with an extra hint line for every other foreign flag on the command
-// line.
+// foreignError returns a usage error for a flag from another tool. It adds a hint line for every other such flag on the
+// command line.
 func (a *App) foreignError(cause, advice string) error {
 	others := a.foreignFlags()
 	if i := slices.IndexFunc(others, func(f foreignFlag) bool { return strings.Contains(advice, f.advice) }); i >= 0 {
@@ -55,7 +55,8 @@ func (a *App) foreignFlags() (all []foreignFlag) {
 	return slices.Compact(all)
 }
 
-// misreadFlag returns the lookalike flag in arg, or nil if arg may be intended as a godwit flag.
+// misreadFlag returns the flag in arg if it appears to come from another tool but means something different in godwit.
+// It returns nil if the user may have meant the godwit flag.
 func (a *App) misreadFlag(arg, next string) []foreignFlag {
 	for _, l := range lookalikes {
 		advice := a.lookalikeAdvice(l, arg, next)
@@ -72,10 +73,11 @@ func (a *App) misreadFlag(arg, next string) []foreignFlag {
 	return nil
 }
 
-// groupedSwitches are the letters that users combine, as in rsync's -avze and wget's -Nc.
+// groupedSwitches are the single-letter flags of other tools that users often combine in one argument, as in rsync's
+// -avze and wget's -Nc.
 const groupedSwitches = "acefghilnopqrtuvxzADHLNPSX"
 
-// longInGroup maps rsync switches whose letters mean something else in godwit to their long names.
+// longInGroup maps single-letter rsync flags to their long names, for letters that mean something else in godwit.
 var longInGroup = map[rune]string{'n': "dryrun", 'h': "human-readable", 'o': "owner", 'u': "update", 'H': "hard-links", 'x': "one-file-system"}
 
 // unknownFlags returns the flags in arg that the command does not support.
@@ -128,7 +130,8 @@ func (a *App) withValue(advice, value string) string {
 	return strings.Replace(advice, "{"+header+sample+"}", Quote(header+value), 1)
 }
 
-// likeSample converts another program's flag value to the format of sample. It returns "" if that is not possible.
+// likeSample converts the value that the user gave to another tool's flag so that it can replace sample, the example
+// value in a hint. It returns "" if the value cannot be converted.
 func likeSample(sample, value string) string {
 	switch {
 	case value == "", sample == "URL" && !strings.Contains(value, "://"), sample == "USER" && strings.Contains(value, ":"):

@@ -1,6 +1,6 @@
 package cli
 
-// flagHint is a hint for another program's flags.
+// flagHint is the hint shown when the user passes a flag from another tool, such as curl or rsync.
 type flagHint struct {
 	// names are the flags, without dashes.
 	names string
@@ -150,7 +150,7 @@ var flagHints = []flagHint{
 	{"summarize", "", "use --total"},
 	{"l a", "ls", "this flag is not needed because all files are listed with their sizes and times"},
 
-	// These have no equivalent in any command.
+	// These flags have no equivalent in any godwit command.
 	{names: "compress compressed owner g D devices specials hard-links acls X xattrs S sparse chmod chown"},
 	{names: "one-file-system link-dest relative existing append append-verify ignore-times track-renames"},
 	{names: "max-depth level cut-dirs no-directories convert-links page-requisites spider range min-split-size"},
@@ -168,13 +168,13 @@ type lookalike struct {
 	typed string
 	// flag is the godwit flag with the same spelling, if any.
 	flag string
-	// certain reports whether the godwit flag makes no sense given the next argument. If certain is nil or reports
-	// false, the row is only used to explain a command that is already invalid.
+	// certain reports whether the next argument shows that the user cannot have meant the godwit flag. If certain is
+	// nil or returns false, this entry is used only to explain a command line that is invalid anyway.
 	certain    func(a *App, next string) bool
 	in, advice string
 }
 
-// lookalikes lists all known lookalikes. The first applicable row is used.
+// lookalikes lists flags from other tools that mean something different in godwit. The first matching entry is used.
 var lookalikes = []lookalike{
 	{`-nc `, "namespace", nil, "get", "use --if-exists skip to keep existing files"},
 	{`-n[pH] `, "namespace", nil, "get", "this flag is not needed because only files under the URL are saved, directly in DEST"},

@@ -122,7 +122,8 @@ func commandSections(cmd *cobra.Command) []helpSection {
 	return groups.sort(rows)
 }
 
-// withServiceCommandsNamed collapses each serviceCommands section into a single row of command names.
+// withServiceCommandsNamed shortens the help page by replacing the sections in serviceCommands with a single section
+// that lists only the command names.
 func withServiceCommandsNamed(sections []helpSection) []helpSection {
 	shortened := slices.Clone(sections)
 	named := helpSection{title: "Service and namespace commands"}

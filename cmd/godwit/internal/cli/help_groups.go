@@ -31,7 +31,8 @@ func (all helpGroups) sort(rows map[string]helpRow) []helpSection {
 	return slices.DeleteFunc(sections, func(s helpSection) bool { return s.rows == nil })
 }
 
-// find returns the group of a name and its position in that group.
+// find returns the index of the help group that a flag or command belongs to, and its position in that group. Exact
+// names take precedence over patterns.
 func (all helpGroups) find(name string) (index, position int) {
 	exact := func(listed string) bool { return listed == name }
 	byPattern := func(pattern string) bool {

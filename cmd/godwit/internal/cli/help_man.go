@@ -74,7 +74,7 @@ func relatedPages(cmd *cobra.Command) string {
 	return strings.Join(names, ", ")
 }
 
-// roff builds the source of a man page. Each method writes a macro, and then its content.
+// roff builds the source of a man page. Each method writes a roff macro followed by its text.
 type roff struct{ strings.Builder }
 
 func (r *roff) text(macro, text string) {

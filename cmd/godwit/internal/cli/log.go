@@ -45,7 +45,7 @@ func SilenceLibraries() {
 // libraryLog forwards the standard logger's output at debug level. Each Write receives one line.
 type libraryLog struct{ log *slog.Logger }
 
-// Write logs a line up to its first quote: quoted text may come from a remote host.
+// Write logs p up to its first double quote. The rest is dropped because quoted text may come from a remote host.
 func (l libraryLog) Write(p []byte) (int, error) {
 	text, _, _ := strings.Cut(string(p), `"`)
 	l.log.Debug("third-party log message", slog.String("text", Printable(strings.TrimSpace(text))))

@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// RefuseSignatures returns a usage error if an argument or flag value contains a SAS or presigned query where it would
-// not be parsed as a query. It must run before all other checks, which might echo the secret or mistake it for a
-// wildcard.
+// RefuseSignatures returns a usage error if an argument or flag value contains a SAS token or presigned query string in
+// a position where it would not be parsed as a URL query. It must run before all other checks, which might echo the
+// secret or mistake it for a wildcard.
 func RefuseSignatures(args []string) error {
 	for _, arg := range args {
 		if strings.HasPrefix(arg, "-") {

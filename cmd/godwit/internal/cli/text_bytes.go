@@ -2,10 +2,11 @@ package cli
 
 import "fmt"
 
-// units are the size prefixes. They are powers of 1024, as in all flags.
+// units lists the size prefixes. They stand for powers of 1024, as they do in flag values.
 const units = "KMGTP"
 
-// HumanBytes formats a number of bytes with four digits at most.
+// HumanBytes formats a byte count using binary units, such as "1.5 MiB", with at most four digits before the decimal
+// point.
 func HumanBytes(n int64) string {
 	if n < 1024 {
 		return fmt.Sprintf("%d B", n)

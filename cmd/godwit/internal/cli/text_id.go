@@ -11,8 +11,8 @@ import (
 // ShortIDLength is the number of characters of a generated transfer ID shown on a terminal.
 const ShortIDLength = 8
 
-// ShortID abbreviates a generated transfer ID, and keeps the number of a repeated transfer, as in "t2jr36mp-2".
-// It also abbreviates the UUIDs and ULIDs that the clients generate, and returns other IDs unchanged.
+// ShortID abbreviates a generated transfer ID, preserving any numeric suffix, as in "t2jr36mp-2". It also abbreviates
+// client-generated UUIDs and ULIDs. Other IDs are returned unchanged.
 func ShortID(id string) string {
 	if _, err := ulid.ParseStrict(id); err == nil && id == strings.ToUpper(id) {
 		return id[len(id)-ShortIDLength:] // ULIDs start with a timestamp

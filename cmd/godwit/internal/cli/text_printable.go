@@ -15,9 +15,9 @@ const blackFlag = '\U0001F3F4'
 
 var stdoutIsTerminal = sync.OnceValue(func() bool { return IsTerminal(os.Stdout) })
 
-// Printable makes untrusted text safe for a terminal by escaping control and direction characters, and
-// bytes that are not UTF-8. If standard output is not a terminal, it also escapes the invisible parts of
-// words and emoji, because scripts rely on that output.
+// Printable makes untrusted text safe for a terminal by escaping control characters, text direction marks and invalid
+// UTF-8. If standard output is not a terminal, it also escapes the invisible characters that occur in words and emoji,
+// because scripts rely on that output.
 func Printable(s string) string { return printable(s, stdoutIsTerminal()) }
 
 func printable(s string, terminal bool) string {

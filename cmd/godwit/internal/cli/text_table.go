@@ -49,8 +49,8 @@ func (t *TextTable) AddTitles(titles ...string) {
 	t.Add(titles...)
 }
 
-// AddCallers appends a column with one caller per row. It does nothing if all callers are empty, or if w is not a
-// terminal, because scripts rely on the columns.
+// AddCallers appends a column that shows the caller for each row. It does nothing if all callers are empty. It also
+// does nothing if w is not a terminal, because scripts rely on a fixed set of columns.
 func (t *TextTable) AddCallers(w io.Writer, title string, callers []string) {
 	if !IsTerminal(w) || cmp.Or(callers...) == "" {
 		return

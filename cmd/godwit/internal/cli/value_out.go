@@ -2,8 +2,8 @@ package cli
 
 import "godwit/transfer/place"
 
-// Out is the value of get's -O flag. In wget, -O takes the destination. In curl, it takes no value and is repeated
-// before each URL.
+// Out is the value of the get command's -O flag. It supports both wget's usage, where -O takes the destination, and
+// curl's, where -O takes no value and is repeated before each URL.
 type Out struct {
 	// Path is the last destination given.
 	Path string

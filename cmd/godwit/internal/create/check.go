@@ -118,7 +118,8 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 			return c.summarize(counts)
 		}
 
-		// The results do not prove that DST exists, so check it explicitly.
+		// No file was found at DST. It may be empty or may not exist at all, and the comparison does not say which, so
+		// check explicitly.
 		absent := probe(ctx, s, &pb.ListEntriesRequest{Place: req.GetDestination(), AnyIndex: req.GetAnyIndex()})
 		if client.CodeOf(absent) == string(errcode.SourceMissing) {
 			absent = c.missingDestination(absent, to, args[1])
@@ -186,7 +187,8 @@ func (c *checkCommand) writeDifference(write func(string) error, d *pb.Differenc
 	return write(fmt.Sprintf("%-7s  %s\n", strings.ToLower(d.GetKind().String()), cli.ShownPath(path)))
 }
 
-// summarize prints the counts. It returns them as an error instead if the locations are not known to be equal.
+// summarize prints the comparison counts. If any files differ or could not be compared, it returns the counts as an
+// error instead.
 func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	equal := cli.Counted(int(n.GetEqual()), "file is equal", "files are equal")
 	if n.GetEqualByTime() > 0 {
@@ -204,9 +206,9 @@ func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	if unequal != "" {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: unequal + "; " + equal})
 	}
-	// Treat skipped links as sync does, unless the user asked to skip them: fail if nothing else was compared, and
-	// otherwise warn. Unlike a sync, check has no earlier run to tell it which links are already known, so -q
-	// suppresses the warning.
+	// Report skipped symlinks unless the user explicitly asked to skip them. Like sync, fail if there was nothing else
+	// to compare, and warn otherwise. Unlike sync, check cannot remember that it already warned in an earlier run, so
+	// -q suppresses the warning.
 	links := int(n.GetSkippedLinks())
 	unasked := links > 0 && cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links) != pb.Sync_SKIP
 	if unasked && n.GetEqual() == 0 {

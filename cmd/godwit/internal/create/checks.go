@@ -19,8 +19,9 @@ const (
 	stopGrace = 200 * time.Millisecond
 )
 
-// listChecks supports the validation that runs before any transfer starts, which takes seconds for a long list. After
-// an interrupt it skips the remaining files, so the command must not submit the list.
+// listChecks provides progress reporting and cancellation for the validation of an input list, which can take seconds
+// if the list is long. After an interrupt the remaining files are not validated, so the command must not submit the
+// list.
 type listChecks struct {
 	ctx context.Context
 	// progress receives progress lines and may be nil. shown is when the last line was printed.
@@ -32,8 +33,8 @@ type listChecks struct {
 	memoryLimit int64
 }
 
-// look prints a progress line if one is due, and returns the cancellation cause if the command was interrupted. It does
-// nothing unless n is a multiple of filesPerLook, so a short list is never truncated.
+// look is called after n files have been processed. Every filesPerLook files, it prints a progress line if one is due,
+// and returns an error if the command was interrupted. A list shorter than that is therefore always checked to the end.
 func (c *listChecks) look(n int) error {
 	if n%filesPerLook != 0 {
 		return nil
@@ -65,8 +66,8 @@ func (c *listChecks) each(all []*file) iter.Seq[*file] {
 	}
 }
 
-// sharing returns the files whose key is not unique, in their original order. Hash collisions may add rare false
-// positives. It uses 16 bytes per file, whereas a map of the keys would use 150.
+// sharing returns the files that have the same key as another file, in their original order. To save memory it compares
+// hashes of the keys (16 bytes per file instead of 150 for a map), so the result may include rare false positives.
 func (c *listChecks) sharing(all []*file, key func(*file) string) (found []*file) {
 	seed := maphash.MakeSeed()
 	hashes := make([]uint64, 0, len(all))

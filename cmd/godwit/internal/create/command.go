@@ -98,7 +98,8 @@ func (c *command) handler(run func(context.Context, []string) error) func(*cobra
 			if err := c.checkBackground(); err != nil {
 				return err
 			}
-			// The node needs the cookies when the session opens, which the lookup of a remote may cause.
+			// Load the cookies first. The node needs them when the session is opened, and looking up a remote may open
+			// the session.
 			if err := c.connector.loadCookies(); err != nil {
 				return err
 			}

@@ -109,8 +109,8 @@ func (c *copyCommand) run(ctx context.Context, args []string) error {
 	})
 }
 
-// applyDryRunVariable makes cp honor GODWIT_DRY_RUN with -r, multiple sources or a wildcard. Single-file copies predate
-// cp's --dry-run flag, so a variable that a script sets for sync must not affect them.
+// applyDryRunVariable makes cp honor GODWIT_DRY_RUN when it is used with -r, multiple sources or a wildcard.
+// Single-file copies ignore the variable for backward compatibility, because existing scripts may set it only for sync.
 func (c *copyCommand) applyDryRunVariable(all *sources) error {
 	if !c.recursive && !all.several {
 		return nil
@@ -226,8 +226,8 @@ func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 	if err == nil && info.IsDir() && c.local() {
 		return errFolder(filepath.Clean(path))
 	}
-	// Let the node check the source if there are several files, so that each fails on its own, or if this is a move
-	// that may have removed the source before it was interrupted.
+	// Leave checking the source to the node in two cases: when there are several files, so that each one fails
+	// independently, and when an earlier, interrupted move may already have removed the source.
 	nodeChecks := (several || (c.moves && err != nil)) && !c.sync.GetDryRun()
 	url, err := sourceURL(from.URL(), c.local() && !nodeChecks)
 	f.from = from.at(url)
@@ -237,7 +237,7 @@ func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 	return err
 }
 
-// copyToServer prepares a file for upload.
+// copyToServer builds the upload request for a file whose destination is a server.
 func (c *copyCommand) copyToServer(f *file) (err error) {
 	if !f.to.Scheme().OverNetwork() && f.to.remote == "" {
 		return cli.Usagef("standard input can only be copied to a server or bucket; use shell redirection (>) to write a local file")
@@ -250,7 +250,8 @@ func (c *copyCommand) copyToServer(f *file) (err error) {
 	return c.uploader.prepare(f)
 }
 
-// copyToStore prepares a file for download.
+// copyToStore builds the request for a file whose destination is a local folder or a bucket. Such a copy runs as a
+// download.
 func (c *copyCommand) copyToStore(f *file) error {
 	sums, invalid := manifest.FragmentChecksums(f.from.URL())
 	if invalid != nil {

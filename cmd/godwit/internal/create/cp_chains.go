@@ -14,9 +14,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// checkChains returns an error if one file would be written over the source of another, including through a symlinked
-// folder. It queries a folder's identity only if a source and another file's destination have the same base name on the
-// same server.
+// checkChains returns an error if one file's destination is another file's source, even if it is reached through a
+// symlinked folder. To save requests, it checks whether two folders are the same only if the source and destination
+// have the same base name and are on the same server.
 func (sf *sourceFinder) checkChains(ctx context.Context, s *session.Session, all []*file) error {
 	if err := findChain(all, location.qualified); err != nil {
 		return err
@@ -68,7 +68,7 @@ func findChain(all []*file, key func(location) string) error {
 	return nil
 }
 
-// location is the URL of a file's source or destination, or of its folder.
+// location is the URL of a file's source or destination, or of the folder that contains it.
 type location struct {
 	of       *file
 	url      string
@@ -83,7 +83,7 @@ func destinationLocation(f *file) location {
 	return location{of: f, url: translate.DestinationFile(f.request.Message())}
 }
 
-// endpointOf returns the endpoint of t, source or destination, that the location refers to.
+// endpointOf returns the endpoint of t that the location belongs to, which is either its source or its destination.
 func (at location) endpointOf(t *pb.Transfer) *pb.Endpoint {
 	if at.isSource {
 		return t.GetSource()

@@ -35,9 +35,9 @@ type sources struct {
 	// several reports whether there are multiple sources or a wildcard, in which case DST must be a folder.
 	several bool
 	files   []*file
-	// folders holds one sync per folder and, with -r, per wildcard.
+	// folders holds a sync for each source folder. With -r, it also holds one for each wildcard.
 	folders []*pb.Sync
-	// markers are wildcard matches that are only folder markers and are not copied.
+	// markers holds the wildcard matches that are empty objects standing in for folders. They are not copied.
 	markers []marker
 	// failures holds an error for each wildcard or -r source that could not be listed.
 	failures []error
@@ -96,7 +96,8 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 		all.files = append(all.files, &file{operands: &operands{from: from, to: all.to}})
 		return nil
 	case all.several && !from.IsFolder() && !strings.HasSuffix("/"+arg, "/."):
-		// The shell may have expanded *, and users would not expect that to merge folders.
+		// Copying a folder copies only its contents, so several folders would be merged in DST. Require a trailing
+		// slash as confirmation, because the folders may come from a * that the shell expanded.
 		return cli.WithAdvice(
 			cli.Usagef("cannot copy folder %s along with other sources: the folder name would be lost", from.redacted()),
 			"To keep folder names, use a quoted wildcard such as 'dir/*', or copy each folder "+
@@ -105,7 +106,8 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	return sf.addFolder(ctx, all, arg, nil)
 }
 
-// isFolder reports whether a -r source is a folder. A missing source counts as a folder if it is the only source.
+// isFolder reports whether a source of a recursive copy is a folder. A missing source is treated as a folder if it is
+// the only source.
 func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *sources, from operand) (bool, error) {
 	if from.IsFolder() || from.Scheme().TakesHTTPOptions() {
 		return true, nil
@@ -232,7 +234,7 @@ func (sf *sourceFinder) pathInside(folder, to operand) string {
 	return strings.TrimPrefix(inner.Path(), outer.Path())
 }
 
-// matchingFolder returns the topmost folder in path that the filter selects entirely, or "" if there is none.
+// matchingFolder returns the topmost folder in path that itself matches the filter, or "" if there is none.
 func matchingFolder(selection *filter.Selection, path string) string {
 	for i := range len(path) {
 		if path[i] == '/' && selection.SelectsPath(path[:i+1]) {
@@ -304,8 +306,8 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 // skipped; the run reports them.
 func (sf *sourceFinder) writtenPaths(ctx context.Context, s *session.Session, m *pb.Sync) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		// Folders are copied sequentially. A file that is too new now may be old enough by the time its folder is
-		// copied, and would then overwrite a file from another source.
+		// Ignore the minimum age. Folders are copied one after another, so a file that is too new now may be old enough
+		// by the time its folder is copied, and would then overwrite a file from another source.
 		if sf.ifExists == "overwrite" && m.GetFilter().GetMinAge() != nil {
 			m = proto.CloneOf(m)
 			m.Filter.MinAge = nil

@@ -28,10 +28,11 @@ type downloader struct {
 	// body is the content of --body or --data-raw. checksum is the digest given with --checksum.
 	body     []byte
 	checksum content.Checksums
-	// rejected holds the invalid entries.
+	// rejected holds the invalid entries of the input list.
 	rejected []*submit.Request
 	series   series
-	// allDiffer caches that all destinations are distinct. It is reset when a download is added or renamed.
+	// allDiffer is set once all destinations are known to be distinct. It is cleared when a download is added or
+	// renamed.
 	allDiffer bool
 }
 
@@ -166,8 +167,8 @@ func (dl *downloader) distinct(all []*file) ([]*file, error) {
 	return all, cmp.Or(dl.checkRejected(), dl.checkLinkedFolders(all))
 }
 
-// sharingDestinations returns the downloads whose destination is not unique, possibly with false positives. all must
-// contain every download of the command.
+// sharingDestinations returns the downloads that have the same destination as another download. The result may include
+// false positives. all must contain every download of the command, because a result without duplicates is cached.
 func (dl *downloader) sharingDestinations(all []*file) (found []*file) {
 	if !dl.allDiffer {
 		found = dl.checks.sharing(all, (*file).destinationKey)

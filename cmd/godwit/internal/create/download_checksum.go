@@ -77,9 +77,8 @@ func (f *file) name() string { return resultName(f.request.Destination()) }
 
 func resultName(url string) string { return cli.Printable(path.Base(place.NameInStore(url))) }
 
-// declareChecksums sets the expected checksums of a download: all that the user required, and the
-// strongest of those from lists and documents. A transfer can have at most a SHA-256 and one other
-// checksum.
+// declareChecksums sets a download's expected checksums to those given by the user, plus the strongest one found in an
+// input list or Metalink. A transfer can have at most one SHA-256 checksum and one checksum of another type.
 func (dl *downloader) declareChecksums(f *file) error {
 	own := f.read()
 	if len(own.required)+len(own.listed) == 0 {

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// nameDelay is how long a list waits for a host to supply file names before the other downloads start.
+// nameDelay is how long to wait for a slow host to provide file names before starting the other downloads in a list.
 const nameDelay = 3 * time.Second
 
 // inspectSources fetches the information that the command line does not provide: server-chosen file names and the
@@ -49,8 +49,9 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 	return all, nil
 }
 
-// nameAll looks up the file names that are chosen by servers. A download that cannot be named is marked as failed.
-// Files from a slow host are named while the list is already running, unless the command needs all names first.
+// nameAll asks the servers for the names of the downloads that have none yet. If a lookup fails, the download is marked
+// as failed. Lookups on a slow host continue in the background while other downloads start, unless the command needs
+// all names up front.
 func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) error {
 	if len(all) == 1 && dl.input == "" && dl.mayNameLater(all[0]) {
 		return dl.nameNowOrLater(ctx, s, all[0])
@@ -113,11 +114,13 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 // needsOtherNode reports whether a lookup failed because the node is shutting down, rather than because of the server.
 func needsOtherNode(err error) bool { return client.CodeOf(err) == string(errcode.ShuttingDown) }
 
-// lateNames assigns file names while the list is already running. It is safe for concurrent use.
+// lateNames assigns file names to downloads after other downloads in the list have started. It is safe for concurrent
+// use.
 type lateNames struct {
 	*downloader
 	mu sync.Mutex
-	// all holds the list's files until writers, which counts them by case-folded destination, is built on first use.
+	// writers counts the files that are written to each destination, ignoring case, so that name collisions can be
+	// detected. It is built on first use from all, the files in the list.
 	all     []*file
 	writers map[string]int
 }
@@ -175,22 +178,24 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 	}
 }
 
-// replacesAnyFile reports whether the user asked to overwrite any file that has the server-chosen name. A nightly
-// script might do this with export?date=…, which always returns the same file name. See
-// TestNameFromTheServerKeepsTheFileOfAnotherURL.
+// replacesAnyFile reports whether the user asked to overwrite an existing file with the server-provided name, even if
+// it was downloaded from a different URL. For example, a nightly script may fetch export?date=…, which returns the same
+// file name for every date. See TestNameFromTheServerKeepsTheFileOfAnotherURL.
 func (dl *downloader) replacesAnyFile() bool {
 	return dl.ifExists == "overwrite" && !dl.OnlyNewer
 }
 
-// scriptOf returns a download's URL up to its first query value.
+// scriptOf returns a download's URL up to the first "=". URLs that differ only in their query values, such as
+// export?date=…, therefore give the same result.
 func scriptOf(f *file) string {
 	script, _, _ := strings.Cut(f.request.Source, "=")
 	return script
 }
 
-// needsTransfer reports whether to create a download under the name in its URL even though the name lookup failed. This
-// applies to command-line URLs and to transfers that may recover or whose result is awaited. Other list entries fail,
-// because a server that blocks a client may respond with any error.
+// needsTransfer reports whether a download whose file name lookup failed should be created anyway, using the name in
+// its URL. This is the case for URLs given on the command line, for transfers that may still succeed, and for transfers
+// with a completion group, webhook or notification. Other list entries fail immediately, because a server that is
+// blocking the client may respond with any error.
 func (dl *downloader) needsTransfer(t *pb.Transfer) bool {
 	mayRecover := len(t.GetMirrors())+len(t.GetRecoverableStatuses()) > 0 || t.GetStartTime() != nil || dl.InOrder
 	isAwaited := t.GetCompletionGroup() != "" || t.GetWebhook() != nil || len(t.GetNotifications()) > 0

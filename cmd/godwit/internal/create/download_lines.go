@@ -38,7 +38,7 @@ func (dl *downloader) reject(e manifest.Entry, err error) {
 func (dl *downloader) rejectText(line int, text string, err error) {
 	r := &submit.Request{Line: int32(line), Options: &dl.transfer, Notes: &submit.Notes{Err: err}}
 	if dl.FailedFile != "" {
-		// Comment out the entry, or the saved list would be rejected too.
+		// Comment out the invalid entry so that the list written by --save-failed is itself valid.
 		for line := range strings.Lines(cli.Describe(err).GetMessage() + "\n" + strings.TrimSpace(text)) {
 			r.Notes.Text += "# " + strings.TrimSuffix(line, "\n") + "\n"
 		}
@@ -84,7 +84,8 @@ func (f *file) savedEntry() manifest.Entry {
 	e := f.read().entry
 	e.Checksums = f.read().listed
 	if f.askedName && !f.nameless && lacksName(e) {
-		// Save the name explicitly: it may include a hash because of a collision that the shorter list does not have.
+		// Save the file name explicitly. It may include a hash that was added to avoid a collision, and that collision
+		// may not recur when only the failed entries are retried.
 		name := path.Base(place.NameInStore(f.request.Destination()))
 		e.Dest = destinationOf(manifest.Entry{Dest: "./" + name}, e.Dest)
 	}

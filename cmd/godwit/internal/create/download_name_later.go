@@ -17,14 +17,14 @@ import (
 // If a server is slow or unavailable, a download is queued under a temporary name, which the node replaces later.
 
 const (
-	// detachedNameTimeout is how long --detach waits for the next file name from a host. A single local download uses
-	// localNameTimeout instead.
+	// detachedNameTimeout is how long a command run with --detach waits for a host to provide the next file name. A
+	// single download without --server uses localNameTimeout instead.
 	detachedNameTimeout = 5 * time.Second
 	localNameTimeout    = time.Second
 )
 
-// mayNameLater reports whether a download can be created before its file name is known. Some options need the name
-// first.
+// mayNameLater reports whether a download can be created before its file name is known. This is not possible with flags
+// that depend on the name.
 func (dl *downloader) mayNameLater(f *file) bool {
 	needsName := dl.sums != "" || dl.partial != "" || dl.ContinueFile || dl.OnlyNewer || dl.sync.GetDryRun()
 	isPlain := f.request.Options.GetMethod() == "" && len(f.request.Options.GetMirrors()) == 0
@@ -48,7 +48,8 @@ func (dl *downloader) withTemporaryName(f *file) (*submit.Request, error) {
 	return later, dl.setName(later, f.hashedName())
 }
 
-// useAnswersOrNameLater is like useAnswers, but gives a temporary name to each file whose lookup failed temporarily.
+// useAnswersOrNameLater is like useAnswers, but assigns a temporary name to each file whose name lookup failed with a
+// transient error.
 func (dl *downloader) useAnswersOrNameLater(files []*file, answers []submit.Answer) (err error) {
 	for i, f := range files {
 		if !answers[i].Unavailable() {
@@ -89,7 +90,8 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 	naming := asker.Start(ctx, []*submit.Request{f.request})
 	naming.Await(context.WithoutCancel(ctx))
 	a := &naming.Answers[0]
-	// A local background job keeps retrying even after a captive portal or an unknown host name. A service may not.
+	// Without --server, a background job keeps retrying even after a captive portal or a DNS failure, so queue the
+	// download whichever way the name lookup failed. A job on a service might give up on such errors instead.
 	inBackground := dl.Detached() && dl.local() && (a.Err != nil || a.Diverted)
 	if inBackground || (a.Unavailable() && (dl.Detached() || !submit.IsBusy(a.Err))) {
 		if earlier == "" {

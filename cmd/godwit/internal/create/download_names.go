@@ -34,12 +34,14 @@ func (dl *downloader) setName(r *submit.Request, name string) error {
 	return err
 }
 
-// destinationKey distinguishes destinations, even those with the same URL in different accounts.
+// destinationKey returns a key that identifies the file's destination. The same URL in different accounts yields
+// different keys.
 func (f *file) destinationKey() string {
 	return address.Identity(f.request.Destination(), f.request.Options.GetDestination())
 }
 
-// colliding returns the downloads that share their destination with a different URL. It modifies all.
+// colliding returns the downloads whose destination is also used by a download of a different URL. It filters all in
+// place.
 func (dl *downloader) colliding(all []*file) []*file {
 	firstID := map[string]string{}
 	contested := map[string]bool{}
@@ -53,8 +55,8 @@ func (dl *downloader) colliding(all []*file) []*file {
 	return slices.DeleteFunc(all, func(f *file) bool { return !contested[f.destinationKey()] })
 }
 
-// askOnCollision switches to server-chosen file names if several URLs end in the same name without an extension, such
-// as /1/archive and /2/archive. It returns all.
+// askOnCollision handles URLs that would be saved under the same name, such as /1/archive and /2/archive. If the name
+// has no extension, it marks those downloads to get their file names from the server instead. It returns all.
 func (dl *downloader) askOnCollision(all []*file) []*file {
 	for _, f := range dl.colliding(dl.sharingDestinations(all)) {
 		if !f.named && path.Ext(f.name()) == "" && place.SchemeOf(f.request.Source).TakesHTTPOptions() {
@@ -65,8 +67,8 @@ func (dl *downloader) askOnCollision(all []*file) []*file {
 	return all
 }
 
-// separateNameless resolves the collisions that remain after the name lookups, by adding a hash of the URL to each
-// server-chosen name. The hash is stable across runs.
+// separateNameless resolves any name collisions that remain after the servers have provided file names, by adding a
+// hash of the URL to each such name. The hash is the same in every run.
 func (dl *downloader) separateNameless(all []*file) error {
 	for _, f := range dl.colliding(slices.DeleteFunc(dl.sharingDestinations(all), func(f *file) bool { return f.nameless })) {
 		if !f.askedName || !dl.asksServerForName(operandAt(f.request.Source)) {

@@ -11,7 +11,7 @@ import (
 // Building a protobuf message for every line would dominate the startup time of a long list. Consecutive downloads that
 // differ only in their URLs therefore share the first one's options. See TestSeriesChangesNoRequest.
 
-// series caches the most recent request whose options later downloads can reuse.
+// series caches the most recent download request so that subsequent downloads can reuse its options.
 type series struct {
 	key  seriesKey
 	last submit.Request
@@ -19,11 +19,12 @@ type series struct {
 	setID func(*pb.Transfer)
 }
 
-// seriesKey holds everything that [requestBuilder.build] uses from the source and destination.
+// seriesKey holds the parts of the source and destination that [requestBuilder.build] depends on. Downloads with equal
+// keys can share their options.
 type seriesKey [2]struct{ scheme, host, remote string }
 
-// seriesKeyOf returns a download's series key. The boolean is false if the download's options depend on more than the
-// key.
+// seriesKeyOf returns the key that determines which downloads can share f's options. The boolean is false if the
+// options depend on anything else.
 func (dl *downloader) seriesKeyOf(f *file) (seriesKey, bool) {
 	key := seriesKey{
 		{f.from.Scheme().Name, f.from.Host(), f.from.remote},
@@ -41,7 +42,8 @@ func (dl *downloader) seriesKeyOf(f *file) (seriesKey, bool) {
 	return key, userinfo+dl.cookieFile+dl.transfer.GetId() == "" && len(f.entry.Headers)+len(f.entry.Mirrors) == 0
 }
 
-// packedRequest is like [downloader.request], but returns the compact form used for lists.
+// packedRequest is like [downloader.request], but returns the compact representation that is used to save memory for
+// input lists.
 func (dl *downloader) packedRequest(f *file) (r *submit.Request, err error) {
 	s := &dl.series
 	key, mayShare := dl.seriesKeyOf(f)

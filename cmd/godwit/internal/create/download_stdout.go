@@ -16,7 +16,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// minShare is the size in bytes below which a window would save no space.
+// minShare is the smallest share of the free disk space, in bytes, that a download to standard output normally gets for
+// buffering. A smaller limit would save no space.
 const minShare = 16 << 20
 
 // stdoutTarget handles downloads to standard output.
@@ -67,7 +68,8 @@ func (o *stdoutTarget) file(url string) (string, error) {
 		return "", err
 	}
 	if free, err := shortage.FreeSpace(dir); err == nil {
-		// Commands that start together see the same free space, so each takes a share.
+		// Limit the size of the on-disk buffer. Other commands that are downloading to standard output see the same
+		// free space, so split half of it among all of them.
 		locks, _ := fs.Glob(os.DirFS(filepath.Dir(file)), "*.lock")
 		half := int64(free / 2)
 		o.transfer.WindowSize = new(max(half/int64(max(len(locks), 1)), min(half, minShare), 1))
@@ -75,9 +77,9 @@ func (o *stdoutTarget) file(url string) (string, error) {
 	return file, nil
 }
 
-// removeIfDiscarded removes a complete buffer file left by a killed command if its beginning was discarded and reads as
-// zeros. A new transfer could otherwise mistake the file for its result. A file that really starts with that many zeros
-// is simply downloaded again.
+// removeIfDiscarded removes a buffer file that a killed command left incomplete. Data is discarded from the start of
+// the buffer during a download and then reads as zeros, but a new transfer could mistake the file for a complete
+// download. A file that really does start with that many zeros is simply downloaded again.
 func removeIfDiscarded(file string) error {
 	f, err := os.Open(file)
 	if err != nil {
@@ -124,7 +126,8 @@ func lockFreeName(name string) (string, *os.File, error) {
 	}
 }
 
-// isPresent reports whether f's path still refers to the open file. The previous lock holder may have removed it.
+// isPresent reports whether the open lock file f still exists at its path. The previous lock holder may have removed
+// it.
 func isPresent(f *os.File) bool {
 	opened, err := f.Stat()
 	if err != nil {

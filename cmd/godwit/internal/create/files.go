@@ -15,17 +15,19 @@ import (
 // operands holds a file's source and destination as given by the user.
 type operands struct {
 	from, to operand
-	// nameInFolder is the path that the file gets if the destination is a folder; see targetName.
+	// nameInFolder is the file's relative path if the destination is a folder; see targetName.
 	nameInFolder string
 	// keepsName reports whether the file keeps its source's exact name when copied into a folder.
 	keepsName bool
-	// entry is the list entry for a download. For command-line URLs, its Line is the URL's position.
+	// entry is the download's entry in the input list. For a URL given on the command line, entry.Line is its position
+	// among the arguments.
 	entry manifest.Entry
 }
 
-// file is a single file to copy. Lists have one per line, so rarely used fields live in extras to save memory.
+// file is a single file to copy. An input list needs one for every line, so rarely used fields are kept in extras to
+// save memory.
 type file struct {
-	// operands is nil once get has prepared the file.
+	// operands is set to nil once the get command has built the file's request.
 	*operands
 	// request is nil until the file is prepared.
 	request *submit.Request
@@ -34,26 +36,27 @@ type file struct {
 
 	// line is the list entry's line number. It is set when a download is prepared.
 	line int32
-	// named is set if the destination has an explicit file name. nameless is set while the server-chosen name is still
-	// unknown. askedName is set if the server chooses the name, and stays set once the name is known.
+	// named is set if the user specified the file name. askedName is set if the name is to be obtained from the server.
+	// nameless is set while the server has not yet provided it.
 	named, nameless, askedName bool
-	// absolute reports whether the destination is independent of --directory-prefix.
+	// absolute reports whether the destination is unaffected by --directory-prefix.
 	absolute bool
 }
 
-// extras holds the fields that only some prepared files need.
+// extras holds the rarely used fields of a file.
 type extras struct {
-	// entry may omit the destination unless --save-failed is set.
+	// entry is the file's entry in the input list. Its destination may be omitted unless --save-failed is set.
 	entry manifest.Entry
-	// required holds the checksums given by the user, all of which are verified. listed holds the checksums from lists
-	// and documents, of which only the strongest is verified.
+	// required holds the checksums given by the user, all of which are verified. listed holds the checksums from input
+	// lists and Metalinks, of which only the strongest is verified.
 	required, listed []content.Checksum
 	// notes is nil for most files.
 	notes        *submit.Notes
 	fromMetalink bool
 }
 
-// read returns a copy of the extras of a prepared file.
+// read returns a copy of the file's rarely used fields, or their defaults if they have not been allocated. The file's
+// request must already be built.
 func (f *file) read() extras {
 	if f.extras == nil {
 		return extras{entry: manifest.Entry{Line: int(f.line), URL: f.request.Source}}
@@ -61,7 +64,8 @@ func (f *file) read() extras {
 	return *f.extras
 }
 
-// edit returns a prepared file's extras, creating them if necessary.
+// edit returns a pointer to the file's rarely used fields, allocating them if necessary. The file's request must
+// already be built.
 func (f *file) edit() *extras {
 	if f.extras == nil {
 		f.extras = new(f.read())
@@ -80,7 +84,7 @@ func (f *file) note() *submit.Notes {
 // failed reports whether the file's name lookup failed, in which case no transfer is created.
 func (f *file) failed() bool { return f.read().notes != nil && f.note().Err != nil }
 
-// targetName returns the path that the file gets in a destination folder.
+// targetName returns the relative path at which the file is stored when the destination is a folder.
 func (f *file) targetName() (string, error) {
 	if f.nameInFolder != "" {
 		return f.nameInFolder, nil
@@ -132,9 +136,11 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	case c.sync.GetDryRun():
 		return c.Preview(ctx, requests(all))
 	case c.stdout.chosen:
-		// All data passes through newly allocated buffers, so frequent GC cycles would use a quarter of the CPU time.
+		// Streaming allocates a new buffer for every chunk of data, so collect garbage less often. It would otherwise
+		// take a quarter of the CPU time.
 		setGCPercent(maxGCPercent)
-		// Close standard output early: the reader may be a streaming upload that this command waits for before exiting.
+		// Close standard output as soon as the download ends. It may be piped to a streaming upload, which this command
+		// waits for before exiting.
 		if file, ok := c.App.Stdout.(*os.File); ok {
 			defer func() { _ = file.Close() }()
 		}
@@ -159,7 +165,8 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	return c.uploader.adviseLocalFile(all[0].from, c.RunOne(ctx, s, t))
 }
 
-// uses yields a use for each file, skipping consecutive files that flag conditions cannot tell apart.
+// uses yields the transfers against which the flags are checked, in order to warn about flags that have no effect. It
+// skips a file whose settings are the same as those of the previous file.
 func (c *fileCopier) uses(all []*file) iter.Seq[use] {
 	return func(yield func(use) bool) {
 		for i, f := range all {

@@ -24,24 +24,26 @@ type flagGroup struct {
 // flag is a row in the flag table.
 type flag struct {
 	name, short string
-	// value is a [pflag.Value] or a pointer to the field that the flag sets. It is nil for flags that are shared with
-	// other packages' commands; addFlags has the owning package define those.
+	// value is a [pflag.Value] or a pointer to the field that the flag sets. It is nil for flags shared with commands
+	// in other packages, which addFlags registers by calling those packages.
 	value any
-	// field is the UpdateSync field path if "sync set" supports the flag. "*" stands for each non-local endpoint.
+	// field is the path of the UpdateSync field that the flag changes, if "sync set" supports the flag. A leading "*"
+	// stands for the source and the destination, whichever of them is not local.
 	field string
-	// words lists the allowed values, if they are restricted. bare is the value used when the flag is given without
-	// "=".
+	// words lists the allowed values, if they are restricted. bare is the value that the flag takes if it is given
+	// without one.
 	words []string
 	bare  string
 	// stdin is set if the value is a file name, where "-" means standard input.
 	stdin bool
 
-	// in is the set of commands that accept the flag. common is the subset that shows it in the short help.
+	// in is the set of commands that accept the flag. common is the subset of those commands that list it in their
+	// short help.
 	in, common kind
-	// on are the routes to which the flag applies; 0 means all. See checkRoute.
+	// on is the set of copy modes (downloads, uploads, folders) to which the flag applies; 0 means all. See checkRoute.
 	on route
-	// side is set if the flag applies only to the source or destination server. sshOnly requires that server to use
-	// SFTP. See checkSide.
+	// side is set if the flag applies only to the source server or only to the destination server. If sshOnly is also
+	// set, the flag applies only if that server uses SFTP. See checkSide.
 	side    *side
 	sshOnly bool
 	// needs lists the conditions under which the flag has an effect; see checkEffects. A flag without conditions either
@@ -170,7 +172,7 @@ func (inv *invocation) givenFlags() (rows []flag) {
 	return rows
 }
 
-// checkRoute rejects flags that do not apply to route r.
+// checkRoute rejects flags that do not apply to the copy mode r.
 func (inv *invocation) checkRoute(r route) error {
 	flags := inv.givenFlags()
 	if r == folders { // environment variables for single files must not block folder downloads
@@ -183,7 +185,8 @@ func (inv *invocation) checkRoute(r route) error {
 		switch {
 		case f.on == 0 || f.on&r != 0:
 		case f.on == folders && !inv.isTyped(f.name):
-			// Environment variables for folders must not block single-file copies.
+			// Ignore a folder-only flag that was set from the environment, so that it does not break single-file
+			// copies.
 		case f.on == folders && inv.recursive:
 			return cli.Usagef("--%s requires a folder or a quoted wildcard, but a source is a single file", f.name)
 		case f.on == folders:
@@ -239,9 +242,9 @@ func (inv *invocation) checkSide(s *side, at operand) error {
 	return nil
 }
 
-// checkEffects warns about each flag that has no effect on any transfer of the command. If the flag's
-// effect is essential, it returns an error instead. Values from environment variables cause
-// neither, because a variable is a default for many commands.
+// checkEffects warns about each flag that has no effect on any of the command's transfers. It returns an error instead
+// if ignoring the flag would be unsafe. Flags set from the environment are not checked, because a variable serves as a
+// default for many commands.
 func (inv *invocation) checkEffects(all iter.Seq[use]) error {
 	for _, f := range inv.typedFlags() {
 		if on, isSwitch := f.value.(*bool); isSwitch && !*on {
@@ -263,7 +266,8 @@ func (inv *invocation) checkEffects(all iter.Seq[use]) error {
 	return nil
 }
 
-// meets reports whether need holds for at least one use, or all is empty.
+// meets reports whether a flag's precondition holds for at least one of the transfers, in which case the flag has an
+// effect. It returns true if there are no transfers.
 func (inv *invocation) meets(all iter.Seq[use], need condition) bool {
 	empty := true
 	for u := range all {

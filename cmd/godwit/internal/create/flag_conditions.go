@@ -13,31 +13,32 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// use pairs a transfer with details of the command that creates it. Flag conditions are evaluated against a use.
+// use pairs a transfer with details of the command that creates it. It is the input to the conditions that decide
+// whether a flag has an effect.
 type use struct {
 	*pb.Transfer
 	flags *pflag.FlagSet
 	// server reports whether --server is set. stdout reports whether the content goes to standard output.
 	server, stdout bool
-	// absolute reports whether the destination is independent of --directory-prefix.
+	// absolute reports whether the destination is unaffected by --directory-prefix.
 	absolute bool
 	// named reports whether the user specified the file name.
 	named bool
-	// folder reports whether the transfer is a sync template.
+	// folder is set if the command copies a folder, in which case Transfer is the template for the sync's transfers.
 	folder bool
 }
 
 // condition is a requirement that must be met for a flag to have an effect.
 type condition struct {
 	holds func(use) bool
-	// otherwise completes the sentence "--flag has no effect".
+	// otherwise is the text that follows "--flag has no effect" in the message printed when the condition is not met.
 	otherwise string
 	// essential makes an unmet condition an error instead of a warning, because ignoring the flag would skip a check or
 	// safeguard.
 	essential bool
 }
 
-// essentially returns a copy of c with essential set.
+// essentially returns a copy of c that causes an error rather than a warning if it is not met.
 func (c condition) essentially() condition {
 	c.essential = true
 	return c
@@ -101,8 +102,8 @@ var (
 		holds:     func(u use) bool { return u.GetIfExists() != pb.ExistsPolicy_SKIP },
 		otherwise: "with --if-exists skip",
 	}
-	// The command must catch an HTTP upload with the policy FAIL, because a node cannot distinguish
-	// FAIL from the default. Nodes reject the other policies themselves.
+	// HTTP uploads do not support --if-exists. The node rejects the other policies itself, but it cannot tell "fail"
+	// from the default, so that one must be rejected here.
 	canFailIfExists = condition{
 		holds: func(u use) bool {
 			return !u.sendsTo(place.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
@@ -121,7 +122,7 @@ var (
 	}
 )
 
-// Conditions on the upload protocol.
+// Conditions that depend on the upload protocol.
 var (
 	announces = condition{
 		holds:     use.mayAnnounce,
@@ -170,7 +171,8 @@ var (
 		},
 		otherwise: notInStore.otherwise,
 	}
-	// A sync attaches headers only to server endpoints, so the node never sees and cannot reject inapplicable ones.
+	// Header flags have no effect on a sync if neither its source nor its destination is on a server. In that case the
+	// headers are left out of the request, so the node cannot reject them and the check must be done here.
 	folderOnServer = condition{
 		holds:     func(u use) bool { return !u.folder || notInStore.holds(u) },
 		otherwise: notInStore.otherwise,
@@ -181,7 +183,7 @@ var (
 		otherwise: "on ftp:// and http:// URLs, which do not use TLS",
 		essential: true,
 	}
-	// An http:// URL may redirect to https, and a proxy may speak TLS.
+	// TLS may be used even with an http:// URL, after a redirect to https or when connecting to a proxy.
 	mayUseTLS = condition{
 		holds: func(u use) bool {
 			return u.uses(func(s place.Scheme) bool {
@@ -194,7 +196,8 @@ var (
 		holds:     func(u use) bool { return mayUseTLS.holds(u) || u.hasSSHCertificate() },
 		otherwise: mayUseTLS.otherwise,
 	}
-	// If the flag were ignored, the user would read from or write to the wrong server.
+	// This condition is essential because ignoring the flag would make the command read from or write to the wrong
+	// server.
 	fromS3 = condition{
 		holds: func(u use) bool {
 			return address.TakesFlags(u.GetSource()) || u.namesObject("input-file") || u.namesObject("checksum-file")
@@ -245,8 +248,8 @@ func (u use) namesObject(flag string) bool {
 
 func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
 
-// uses reports whether has is true for the scheme of any of the transfer's URLs that may name a
-// server.
+// uses reports whether the transfer connects to a server, as its source, mirror or upload destination, with a URL
+// scheme for which has returns true.
 func (u use) uses(has func(place.Scheme) bool) bool {
 	matches := place.Where(has)
 	if u.uploads() {
@@ -255,8 +258,7 @@ func (u use) uses(has func(place.Scheme) bool) bool {
 	return matches(u.GetSource().GetUrl()) || slices.ContainsFunc(u.GetMirrors(), func(m *pb.Endpoint) bool { return matches(m.GetUrl()) })
 }
 
-// sendsTo reports whether the transfer is an upload and has is true for the scheme of its
-// destination.
+// sendsTo reports whether the transfer is an upload and has returns true for the scheme of its destination URL.
 func (u use) sendsTo(has func(place.Scheme) bool) bool {
 	return u.uploads() && has(place.SchemeOf(u.GetDestination().GetUrl()))
 }

@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// digestLogin is the value of --digest without an algorithm.
+// digestLogin is the value that --digest takes when no algorithm is given.
 const digestLogin = "login"
 
 // digestFlag implements --digest, which has two meanings. Without a value it selects Digest authentication, as in curl.
@@ -34,7 +34,8 @@ func (d *digestFlag) Set(s string) error {
 	return nil
 }
 
-// digestApplies is the condition for both meanings of --digest.
+// digestApplies is the condition under which --digest has an effect, whether it selects Digest authentication or a
+// checksum.
 var digestApplies = condition{
 	holds: func(u use) bool {
 		if u.flags.Lookup("digest").Value.String() == "" {

@@ -769,7 +769,8 @@ func (inv *invocation) flagTable() []flagGroup {
 				bare:  digestLogin,
 				in:    syncCmds | lsCmd | checkCmd | rmCmd,
 				needs: []condition{digestApplies},
-				// The empty backquotes hide [=sha256] from the help; that value applies only to single files.
+				// The empty backquotes keep [=sha256] out of the help text, since a checksum algorithm applies only to
+				// single files.
 				usage: "use only Digest authentication, as in curl``",
 			},
 			{

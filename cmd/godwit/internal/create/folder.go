@@ -159,7 +159,8 @@ func (b *syncBuilder) checkEmptyValues() error {
 	return nil
 }
 
-// folderBeside resolves a flag value to the URL of a folder on the same server as e. It returns "" if value is empty.
+// folderBeside resolves the value of a flag such as --archive-dir, which must name a folder on the same server as e, to
+// a URL. It returns "" if value is empty.
 func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (string, error) {
 	if value == "" {
 		return "", nil
@@ -203,7 +204,8 @@ func optionalDuration(d cli.Duration) *durationpb.Duration {
 	return durationpb.New(d.Value())
 }
 
-// warnAboutSuffix warns if a move or an outbox will not use its backup suffix.
+// warnAboutSuffix warns that a move or an outbox sync will not replace existing files. This happens if --backup-suffix
+// is the same for every run, because a new backup could then overwrite an older one.
 func (b *syncBuilder) warnAboutSuffix() {
 	rules := plan.Rules{}
 	rules.RemoveSource = b.removesSource()

@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxProbedFiles limits the listing used to determine which folder the paths in a checksum file or list are relative
-// to.
+// maxProbedFiles limits how many source files are listed in order to work out which folder the paths in a checksum file
+// or path list are relative to.
 const maxProbedFiles = 10_000
 
 // checksums reads --checksum-file and returns the checksums keyed by path relative to the source. The source's
@@ -52,8 +52,8 @@ func (b *syncBuilder) checksums(ctx context.Context, s *session.Session, source 
 	return relativeToSource(ctx, s, source, texts), nil
 }
 
-// relativeToSource strips the source folder's path from the checksum paths. They include it if the checksums were
-// computed from outside that folder.
+// relativeToSource makes the paths from a checksum file relative to the source folder. They start with the folder's own
+// path if the checksums were computed from outside it.
 func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoint, sums map[string]string) map[string]string {
 	folder, e := place.ParseFolder(source.GetUrl(), "")
 	if e != nil {
@@ -73,8 +73,9 @@ func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoi
 	return withoutPrefix(sums, prefix)
 }
 
-// outsidePrefixes returns the spellings of a folder's path that cannot be confused with a path inside it: its absolute
-// paths, and a relative path that starts with "..".
+// outsidePrefixes returns the prefixes that can safely be stripped from a listed path to make it relative to folder.
+// These are the folder's absolute paths and, if it starts with "..", its relative path. None of them can be mistaken
+// for a subfolder.
 func outsidePrefixes(folder place.Place) []string {
 	prefixes := []string{"/" + strings.TrimPrefix(folder.Path(), "/")}
 	if !folder.Scheme().IsLocal() {
@@ -91,8 +92,8 @@ func outsidePrefixes(folder place.Place) []string {
 	return prefixes
 }
 
-// repeatedFolders returns the suffix of the folder's path, such as "srv/data/" or "data/", that is a prefix of the most
-// checksum paths. It returns "" if there is none.
+// repeatedFolders detects checksum paths that repeat the end of the folder's own path. For the folder /srv/data, it
+// returns "srv/data/" or "data/", whichever the most paths begin with, or "" if none do.
 func repeatedFolders(folder place.Place, sums map[string]string) (best string) {
 	most := 0
 	prefix := strings.TrimPrefix(path.Join(folder.Host(), folder.Path()), "/") + "/"
@@ -112,8 +113,9 @@ func repeatedFolders(folder place.Place, sums map[string]string) (best string) {
 	return best
 }
 
-// meansSubfolder reports whether the paths that begin with prefix refer to a real subfolder of the source with that
-// name. If in doubt, it reports true. has reports whether start+name is one of the paths.
+// meansSubfolder resolves an ambiguity in a path list: for the source /srv/data, "data/a" may mean /srv/data/a or
+// /srv/data/data/a. It lists the source and reports whether prefix names a real subfolder. If in doubt, it returns
+// true. The has function reports whether start+name is one of the listed paths.
 func meansSubfolder(ctx context.Context, s *session.Session, source *pb.Endpoint, folder place.Place, prefix string,
 	has func(start, name string) bool,
 ) bool {

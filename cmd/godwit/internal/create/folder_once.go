@@ -63,7 +63,7 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 	return want, nil
 }
 
-// askName asks the node to name a sync returned by singleRun, and sets that name.
+// askName asks the node to generate a name for a sync returned by singleRun, and stores the name in the sync.
 func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	if b.Detached() && s.Embedded() {
 		labels := map[string]string{syncs.DetachedLabel: "true"}
@@ -74,8 +74,8 @@ func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.
 	return err
 }
 
-// earlierName returns the name that release 0.5.0 gave to a one-off sync. The node resumes unfinished syncs by this
-// name, so it must not change.
+// earlierName computes the name that release 0.5.0 would have given to a one-off sync, so that the node can resume a
+// sync which that release left unfinished. The algorithm must not change.
 func earlierName(command, source string, want *pb.Sync) string {
 	from := want.GetTemplate().GetSource()
 	to := want.GetTemplate().GetDestination()

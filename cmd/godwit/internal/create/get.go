@@ -102,8 +102,8 @@ func (c *getCommand) run(ctx context.Context, args []string) error {
 	})
 }
 
-// checkPlaces validates the command-line locations that may be local paths. It runs before DEST is joined to
-// --directory-prefix, because a remote in DEST takes precedence over that folder.
+// checkPlaces validates the arguments that may be local paths. It must run before DEST is joined to --directory-prefix,
+// because the prefix is ignored if DEST refers to a remote.
 func (c *getCommand) checkPlaces(args []string) error {
 	places := []string{c.input, c.out.Path, c.folder}
 	if len(args) > 1 || (len(args) == 1 && c.input != "") {
@@ -198,8 +198,8 @@ func (c *getCommand) localRequests(args []string) ([]*file, error) {
 	return c.downloader.distinct(c.downloader.askOnCollision(all))
 }
 
-// endsWithDestination reports whether the last of several arguments is DEST. Note that a DEST may be named
-// NAME.metalink.
+// endsWithDestination reports whether the last of several arguments is the destination rather than another source. A
+// name ending in .metalink can be either.
 func endsWithDestination(args []string) bool {
 	last := args[len(args)-1]
 	isMetalinkSource := strings.EqualFold(path.Ext(last), ".meta4") || (isMetalink(last) && isLocalMetalink(args[0]))

@@ -35,9 +35,9 @@ func (c *getCommand) withCookies(run func() error) error {
 	return err
 }
 
-// carryCookies prepares to retry a download that the server rejected. It adds the cookies set by other responses and
-// reports whether any were new. Concurrent downloads do not share cookies initially, because a server may store the
-// selected file in its session.
+// carryCookies adds the cookies received by other downloads to a download that the server rejected, and reports whether
+// any were new, in which case it is worth retrying. Cookies are not shared on the first attempt, because a server may
+// track the requested file in its session.
 func (c *getCommand) carryCookies(want *pb.Transfer) bool {
 	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return place.Header{Name: h.GetName()}.IsAuthorization() })
 	if hasLogin || (want.GetMethod() != "" && want.GetMethod() != http.MethodGet) {

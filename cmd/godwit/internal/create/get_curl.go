@@ -11,7 +11,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// curlFlags holds the flags that browsers emit for "Copy as cURL" and that get has no other equivalent for.
+// curlFlags holds the curl flags that browsers emit for "Copy as cURL" and that have no native equivalent in the get
+// command.
 type curlFlags struct {
 	urls, cookies       []string
 	raw, binary         []string

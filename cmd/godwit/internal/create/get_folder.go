@@ -50,7 +50,8 @@ func (c *getCommand) getFolder(ctx context.Context, args []string) error {
 	})
 }
 
-// folderArgument returns the DIR argument joined to --directory-prefix. If DIR is omitted, it defaults to otherwise.
+// folderArgument returns the DIR argument joined to --directory-prefix. The otherwise parameter is the default if DIR
+// is omitted.
 func (c *getCommand) folderArgument(args []string, otherwise string) string {
 	dir := "./" + otherwise
 	if len(args) == 2 {

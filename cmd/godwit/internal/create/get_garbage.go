@@ -8,8 +8,9 @@ import (
 	"sync/atomic"
 )
 
-// Each file in a list produces about 90 KB of garbage, while the list itself stays in memory. With a fixed GOGC, either
-// a short list would spend a third of its time in the collector, or a long one would need three times its memory.
+// Each file in an input list produces about 90 KB of garbage, while the list itself stays in memory. No fixed GOGC
+// value suits all lists: a low one makes a short list spend a third of its time in the garbage collector, and a high
+// one triples the memory needed for a long list.
 const (
 	// The collector is tuned for lists with at least longList lines. At hugeList lines or more, the list takes up most
 	// of the heap.

@@ -26,9 +26,10 @@ import (
 // listReader converts list and Metalink entries to downloads.
 type listReader struct {
 	*command
-	// folderGiven reports whether folder came from a positional argument rather than from --directory-prefix.
+	// folderGiven is set if the destination folder came from a positional argument rather than from --directory-prefix.
 	folderGiven bool
-	// current is reused for each entry, because garbage collection is expensive while a long list is in memory.
+	// current is reused for each entry to avoid an allocation, because garbage collection is expensive while a long
+	// list is in memory.
 	current operands
 }
 
@@ -120,7 +121,8 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 		return nil, cli.WithLocation(err, "--input-file")
 	}
 	all, err := r.listRequests(saved, func(e *manifest.Entry, _ bool) error {
-		// A list stored on a remote may refer to files on the same remote.
+		// Entries must be server URLs, so that a downloaded list cannot read local files. As an exception, a list
+		// fetched from a named remote may refer to files on that remote.
 		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).OverNetwork() && (!short || name != input.remote) {
 			return cli.Usagef("list entry is not a server URL; use --base for relative URLs")
 		}
@@ -258,8 +260,8 @@ func destinationOf(e manifest.Entry, folder string) string {
 // lacksName reports whether an entry's destination is empty or only a folder.
 func lacksName(e manifest.Entry) bool { return e.Dest == "" || strings.HasSuffix(e.Dest, "/") }
 
-// pathOfURL returns the relative destination for --force-directories. The result is a folder, in which the file is
-// named as usual, except for the URL of an index page, which maps to index.html.
+// pathOfURL returns the relative destination of a URL for --force-directories. This is normally just the folder, so
+// that the file is named in the usual way. For a URL that ends in a slash, it is the path of index.html in that folder.
 func pathOfURL(from place.Place, base string) string {
 	bare, _ := place.CutLogin(from.URL())
 	from = place.Of(bare)
@@ -306,7 +308,8 @@ func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 	return all, nil
 }
 
-// listID derives a list's ID from its first URL, so that a rerun finds the same files even if lines were added.
+// listID returns an ID for an input list. It depends only on the first URL, so that it stays the same when lines are
+// appended and the command is run again.
 func listID(firstURL string) *string {
 	return new(fmt.Sprintf("%.16x", sha256.Sum256([]byte(firstURL))))
 }
@@ -322,7 +325,8 @@ func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *f
 	if f.from, err = r.locator.resolve(e.URL); err != nil {
 		return nil, err
 	}
-	// A folder given in a list takes precedence, because --save-failed writes the folder chosen here.
+	// Ignore --force-directories if the list entry specifies a folder. A list written by --save-failed already includes
+	// the folder derived from the URL, which must not be added twice.
 	if r.forceDirectories && lacksName(e) && (e.Dest == "" || r.input == "") {
 		f.entry.Dest = destinationOf(manifest.Entry{Dest: pathOfURL(f.from.Place, r.base)}, e.Dest)
 	}
@@ -338,8 +342,8 @@ func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *f
 	return f, err
 }
 
-// dropDocumentLogin removes the credentials meant for a document's server from a download listed in that document, such
-// as a list or a Metalink.
+// dropDocumentLogin keeps the credentials for an input list or Metalink from leaking to other servers. It removes them
+// from the download f unless f is on the same server as the document.
 func (r *listReader) dropDocumentLogin(f *file, document string) {
 	if place, err := r.places.Resolve(document); err == nil {
 		document = place.GetUrl()

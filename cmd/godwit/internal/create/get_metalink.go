@@ -63,9 +63,9 @@ func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, al
 	return out, nil
 }
 
-// followMetalink returns downloads for the files listed in the Metalink that f requests. It returns f itself if the
-// Metalink goes to standard output, if the user gave the destination a Metalink name, or if the Metalink is in a store
-// (a folder or S3).
+// followMetalink fetches the Metalink that f refers to and returns a download for each file it lists. It returns f
+// unchanged if the Metalink itself should be copied, which is the case if it is written to standard output, if the user
+// gave the destination a Metalink extension, or if the source is a local folder or S3.
 func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
 	url := f.request.Source
 	if !isMetalink(url) || r.stdout.chosen || (f.named && isMetalink(f.request.Destination())) || place.SchemeOf(url).IsStore() {
@@ -106,8 +106,8 @@ func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *
 	return all, err
 }
 
-// metalinkFiles parses a Metalink and applies the options of outer, the Metalink's own entry on the command line or in
-// the list, to its files.
+// metalinkFiles parses a Metalink and returns its files. They inherit the options of outer, the command-line argument
+// or list entry that referred to the Metalink.
 func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.Entry, error) {
 	list, err := r.parseList(saved, "", nil)
 	if err != nil {

@@ -32,8 +32,9 @@ func (inv *invocation) watchDotFiles(ctx context.Context, w *address.Wildcard) c
 	return client.WatchDotFiles(ctx, func() { inv.warnOfDotFiles(matches) })
 }
 
-// excusesFolder reports whether a failed entry can be ignored: it is a folder that could not be removed only because
-// the server hides dot files, which the filter does not select. It warns about the first such folder of each target.
+// excusesFolder reports whether rm can ignore its failure to remove a folder. It can if the folder is not empty only
+// because of dot files that the server does not list and that the filter would not select anyway. It prints one warning
+// per argument.
 func (r *removal) excusesFolder(t *removalTarget, entry *pb.Entry) bool {
 	folder := client.EntryPath(entry)
 	e := entry.GetError()

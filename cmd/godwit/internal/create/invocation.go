@@ -39,15 +39,16 @@ const (
 	allCmds    = fileCmds | syncCmds | lsCmd | checkCmd | rmCmd
 )
 
-// route is a bit set of copy modes.
+// route is a bit set of the ways in which a command can copy: download, upload or folder sync.
 type route uint8
 
 const (
-	// downloads go to a folder or a bucket.
+	// downloads are single-file copies to a local folder or a bucket.
 	downloads route = 1 << iota
-	// uploads go to a server. Standard input and everything sent by put also take this route.
+	// uploads are single-file copies to a server. They include all copies from standard input and all copies made by
+	// put.
 	uploads
-	// folders are copied by a sync.
+	// folders are copies of whole folders, which are performed by a sync.
 	folders
 
 	singleFiles = downloads | uploads
@@ -63,7 +64,7 @@ type invocation struct {
 	flagSet *pflag.FlagSet
 	rows    map[string]flag
 
-	// moves is set for mv, and removes for rm.
+	// moves is true for the mv command, and removes is true for the rm command.
 	moves, removes bool
 	// warned is the set of warnings already printed.
 	warned map[string]bool
@@ -110,7 +111,7 @@ type options struct {
 	resolver, resolverSecret string
 	attentionTTL             time.Duration
 
-	// Download options. out is relative to folder.
+	// Download options. If out is a relative path, it is resolved against folder.
 	out                cli.Out
 	folder, base       string
 	partial, bodyFile  string

@@ -37,7 +37,7 @@ func probe(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest) 
 	return nil
 }
 
-// isNoName reports whether err may mean that the name does not exist. Some servers reject names that contain wildcard
+// isNoName reports whether err may mean that a file does not exist. Some servers reject names that contain wildcard
 // characters instead of reporting them as missing.
 func isNoName(err error) bool {
 	code := errcode.Code(client.CodeOf(err))

@@ -124,8 +124,8 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 	})
 }
 
-// listWildcard lists the entry whose literal name is w or, if there is none, the files and folders that match w. req
-// must be a request for the wildcard's folder.
+// listWildcard lists the files and folders that match w. If an entry is literally named w, it lists only that entry.
+// req must be a request to list the folder that contains the wildcard.
 func (c *lsCommand) listWildcard(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest, w *address.Wildcard) iter.Seq2[*pb.Entry, error] {
 	switch named, err := c.wildcards.isName(ctx, s, req.GetPlace(), w); {
 	case err != nil:

@@ -10,8 +10,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// warnOfMissingColon warns if a destination is a new local path whose first element is the name of a remote. No warning
-// is needed with a service, which rejects paths outside its file roots.
+// warnOfMissingColon warns if the destination is a new local path that starts with the name of a remote, since the user
+// probably meant REMOTE:PATH. With --server no warning is needed, because the service rejects paths outside its file
+// roots.
 func (l *locator) warnOfMissingColon(ctx context.Context, s *session.Session, destination string) {
 	name, path, _ := strings.Cut(destination, "/")
 	if !l.local() || place.CheckRemoteName(name) != nil {

@@ -208,8 +208,8 @@ func checkSource(path string) error {
 	return f.Close()
 }
 
-// fileName returns the name that a source gets when copied into a folder. It is the source's exact name, except for web
-// server files, whose name is derived from the URL.
+// fileName returns the name to use when a source is copied into a folder. This is the source's own name, except for
+// files on a web server, whose name is derived from the URL.
 func (op operand) fileName() (string, error) {
 	url, _ := place.CutLogin(op.URL())
 	at, invalid := place.Parse(url, "source")

@@ -21,8 +21,8 @@ type requestBuilder struct {
 	connector *connector
 }
 
-// build returns the request that copies f on route r. For folders, the result is a sync template. Single-file requests
-// are completed by the downloader or uploader.
+// build returns the request that copies f in copy mode r. For folders, the result is a sync template. Single-file
+// requests are completed by the downloader or uploader.
 func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	t = proto.CloneOf(&b.transfer)
 	t.Source = f.from.endpoint()
@@ -134,7 +134,8 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	case "sha512":
 		t.Checksums.Sha512 = &sum.Digits
 	case "sha384":
-		// Set Digest too, so that a server that does not know the Sha384 field rejects the request.
+		// Also set Digest, so that an older server that does not know the Sha384 field rejects the request instead of
+		// ignoring the checksum.
 		t.Checksums.Sha384 = &sum.Digits
 		t.Digest = sum.Algorithm
 	case "sha1":

@@ -67,7 +67,8 @@ The exit code is 4 if PLACE does not exist, and 7 if some of the files could not
 type removal struct {
 	*command
 	session *session.Session
-	// plan stores the entries of all targets in a temporary file, because there may be millions.
+	// plan holds the entries to remove for all arguments. It is backed by a temporary file because there may be
+	// millions of them.
 	plan             *bufio.ReadWriter
 	planned, removed pb.EntryTotals
 	// failures counts the arguments and entries that failed.
@@ -77,13 +78,15 @@ type removal struct {
 // removalTarget is an argument of rm.
 type removalTarget struct {
 	request *pb.PlanRemovalRequest
-	// wildcard is nil for a plain name. Otherwise request initially refers to the wildcard's folder.
+	// wildcard is nil if the argument is a literal name. Otherwise, request initially refers to the folder that
+	// contains the wildcard.
 	wildcard *address.Wildcard
-	// stays is set for the current folder and its parents, which are emptied but not removed.
+	// stays is set if the argument is the current folder or one of its parents, which rm empties but does not remove.
 	stays bool
-	// entries is the number of plan entries that belong to this target.
+	// entries is the number of entries in the removal plan that belong to this argument.
 	entries int
-	// excused is the last folder left in place because the server hides dot files, or "".
+	// excused is the last folder that could not be removed because it contains dot files that the server does not list,
+	// or "".
 	excused string
 }
 
@@ -180,8 +183,9 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 		if err == nil {
 			continue
 		}
-		// Abort in these cases: a rejected login must not be retried, a partial listing is not what the user asked for,
-		// and a bad filter affects all targets.
+		// Abort the whole command if the login was rejected (it must not be retried), if the filter is invalid (it
+		// applies to all targets), or if the listing failed partway (removing only some files is not what the user
+		// asked for).
 		concernsAll := client.CodeOf(err) == string(errcode.Login) || client.CodeOf(err) == string(errcode.Filter)
 		if len(targets) == 1 || t.entries > 0 || ctx.Err() != nil || concernsAll {
 			return cli.WithLocation(err, t.redacted())
@@ -239,7 +243,8 @@ func (r *removal) planTarget(ctx context.Context, t *removalTarget, show bool) e
 	return err
 }
 
-// warnOfFolders warns about the skipped folders under below that match the target's wildcard.
+// warnOfFolders warns about folders that match the target's wildcard but are skipped. below is the relative path of the
+// folder to search.
 func (r *removal) warnOfFolders(ctx context.Context, t *removalTarget, below string) {
 	files := t.wildcard.Filter(false).Compile()
 	withFolders := t.wildcard.Filter(true).Compile()
@@ -296,7 +301,7 @@ func (r *removal) confirm(ctx context.Context) error {
 	return r.App.Confirm(ctx, "Remove "+what+"?", "nothing was removed")
 }
 
-// remove removes t's entries, which must be next in the plan.
+// remove removes the entries that belong to t. They must be the next unread entries in the removal plan.
 func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error {
 	onlyOne := r.planned.GetFiles()+r.planned.GetFolders() == 1 && r.failures == 0
 	for left := t.entries; left > 0; {
@@ -367,8 +372,9 @@ func (r *removal) finish(verb string, totals *pb.EntryTotals) error {
 	return nil
 }
 
-// isImpliedFolder reports whether entry is the target itself and is a bucket prefix, which may exist only implicitly
-// through its keys. Listings do not show whether it also has a folder marker, so it is removed but not reported.
+// isImpliedFolder reports whether entry is the top-level folder being removed from a bucket. In a bucket, a folder may
+// be just a prefix of other keys, and listings do not show whether it also exists as an object. It is therefore removed
+// without being reported.
 func (t *removalTarget) isImpliedFolder(entry *pb.Entry) bool {
 	inBucket := place.SchemeOf(t.request.GetPlace().GetUrl()).HasBuckets()
 	return inBucket && entry.GetPath() == "" && t.entries > 1

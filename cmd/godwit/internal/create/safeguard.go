@@ -18,16 +18,16 @@ import (
 	"godwit/transfer/place"
 )
 
-// safeguard implements the pre-removal checks that the node cannot perform because they depend on how a location was
-// typed. See [plan.Destruction] for the other checks.
+// safeguard performs safety checks before files are removed. The node cannot perform them, because they depend on
+// exactly what the user typed. See [plan.Destruction] for the remaining checks.
 type safeguard struct {
 	*invocation
 	locator  *locator
 	requests *requestBuilder
 }
 
-// checkNotRoot rejects an mv wildcard in the root folder. Without -r, the node sees only the matches and cannot check
-// this.
+// checkNotRoot rejects moving the matches of a wildcard in the root folder. The node cannot check this itself, because
+// without -r it sees only the individual files.
 func (g *safeguard) checkNotRoot(folder *pb.Endpoint) error {
 	at, _ := place.ParseFolder(folder.GetUrl(), "") // the listing reports an invalid URL
 	isRoot := at.Scheme().IsLocal() && (at.Path() == "/" || (g.local() && disk.IsRoot(at.Path())))
@@ -54,7 +54,8 @@ func (g *safeguard) checkNotEmpty(destroys bool) error {
 	return nil
 }
 
-// checkNoTime applies [plan.CheckNoTime] to destinations as typed. Source names may contain {time}.
+// checkNoTime checks the destination arguments with [plan.CheckNoTime]. Sources are not checked, because their names
+// may legitimately contain {time}.
 func checkNoTime(destinations ...string) error {
 	for _, text := range destinations {
 		if e := plan.CheckNoTime(text); e != nil {
@@ -64,8 +65,8 @@ func checkNoTime(destinations ...string) error {
 	return nil
 }
 
-// checkNotExpanded rejects an --include or --exclude pattern for rm or mv that the shell appears to have expanded,
-// turning its second match into one of the locations in args.
+// checkNotExpanded rejects an rm or mv command if the shell appears to have expanded an unquoted --include or --exclude
+// pattern. The pattern's second match would then be treated as a positional argument.
 func (g *safeguard) checkNotExpanded(args []string) error {
 	hasSpare := (g.removes && len(args) > 1) || (g.moves && len(args) > 2)
 	for typed := g.App.Args; hasSpare && len(typed) > 2; typed = typed[1:] {
@@ -94,8 +95,9 @@ func matchOnePattern(a, b string) bool {
 	return strings.HasPrefix(b, prefix) || strings.HasSuffix(b, suffix)
 }
 
-// checkFoldersUnambiguous rejects a sync that removes files if an argument is ambiguous. With --delete the source is
-// checked too, because syncing the wrong source would delete the copies of the right one.
+// checkFoldersUnambiguous rejects a sync that removes files if percent escapes or trailing whitespace make its source
+// ambiguous. With --delete, it checks both the source and the destination, because syncing from the wrong source would
+// delete the copies of the intended one.
 func (g *safeguard) checkFoldersUnambiguous(ctx context.Context, source, destination string, ends *pb.Transfer) error {
 	if !g.destroys() {
 		return nil
@@ -106,8 +108,9 @@ func (g *safeguard) checkFoldersUnambiguous(ctx context.Context, source, destina
 	return g.checkFolderUnambiguous(ctx, destination, ends.GetDestination())
 }
 
-// checkFolderUnambiguous is like checkUnambiguous for an argument passed to locateFolder, which trims trailing spaces
-// from URLs.
+// checkFolderUnambiguous rejects a folder URL that could name two different folders, because of either percent escapes
+// or trailing whitespace. The whitespace would normally be trimmed, so it is an error if a folder with the untrimmed
+// name exists.
 func (g *safeguard) checkFolderUnambiguous(ctx context.Context, arg string, server *pb.Endpoint) error {
 	arg = g.locator.expandHost(arg)
 	exact := address.CompleteExact(arg)
@@ -125,7 +128,8 @@ func (g *safeguard) checkFolderUnambiguous(ctx context.Context, arg string, serv
 	return g.checkUnambiguous(ctx, arg, server)
 }
 
-// checkMoveUnambiguous applies checkUnambiguous to an mv source.
+// checkMoveUnambiguous rejects an mv source with percent escapes if a file with that literal name exists, since mv
+// would otherwise move a different file.
 func (g *safeguard) checkMoveUnambiguous(ctx context.Context, arg string, from, to operand) error {
 	if !g.moves || !strings.Contains(arg, "%") || !from.Scheme().ServesFiles() {
 		return nil

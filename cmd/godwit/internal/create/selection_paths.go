@@ -12,8 +12,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// sourcePrefixes returns the spellings of the source's path that --files-from lines may start with. A relative spelling
-// is included only if all lines start with it and do not refer to a subfolder of that name.
+// sourcePrefixes returns the prefixes to strip from --files-from lines to make them relative to the source. They are
+// the different ways of writing the source's path. A relative path is included only if every line starts with it and it
+// is not also the name of a subfolder.
 func (sel *selector) sourcePrefixes(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
 	folder, e := place.ParseFolder(source.GetUrl(), "")
 	if e != nil || len(lines) == 0 {
@@ -93,8 +94,8 @@ func remotePrefixes(ctx context.Context, s *session.Session, source *pb.Endpoint
 }
 
 // listedPaths returns the path on each line, with the first matching prefix removed. Folders keep their trailing slash.
-// Comments are not supported, because a name may begin with # or a space. The output of "find ." also includes folders;
-// those that contain a listed path are omitted.
+// Comments are not supported, because a name may begin with # or a space. If the lines are the output of "find .",
+// which also lists folders, the parent folders of other listed paths are omitted.
 func listedPaths(lines, prefixes []string) (paths []string) {
 	folders := map[string]bool{".": true}
 	for _, line := range lines {

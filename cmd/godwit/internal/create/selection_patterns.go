@@ -63,7 +63,8 @@ func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error 
 	return nil
 }
 
-// localView describes a folder using only local information, because a warning does not justify a server request.
+// localView returns what is known about a folder without contacting a server, for checking filter patterns. The checks
+// only produce warnings, so they are not worth a request.
 func localView(at *pb.Endpoint) filter.Folder {
 	folder := place.EndAt(at.GetUrl())
 	folder.Account.Remote = at.GetRemote()

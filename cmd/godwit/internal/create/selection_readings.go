@@ -58,7 +58,8 @@ func (sel *selector) relativePaths(ctx context.Context, source *pb.Endpoint, lin
 
 func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
 
-// checkListedURLs is like checkUnambiguous for the list lines that are URLs.
+// checkListedURLs rejects a --files-from URL with percent escapes if a file with that literal name exists, because the
+// line could then refer to either of two files.
 func (sel *selector) checkListedURLs(ctx context.Context, s *session.Session, source *pb.Endpoint, lines []string) error {
 	var urls []string
 	for _, line := range lines {
@@ -78,9 +79,9 @@ func (sel *selector) checkListedURLs(ctx context.Context, s *session.Session, so
 	})
 }
 
-// tidyPaths normalizes paths that contain backslashes or surrounding whitespace if only the normalized path exists.
-// Commands that remove files reject such lines instead: the line may name a file that an earlier run removed, in which
-// case the normalized path is a different file.
+// tidyPaths cleans up paths that contain backslashes or surrounding whitespace, provided that the cleaned path exists
+// and the original does not. Commands that remove files reject such lines instead, because an earlier run may have
+// removed the original, and the cleaned path would then refer to a different file.
 func (sel *selector) tidyPaths(ctx context.Context, s *session.Session, source *pb.Endpoint, lines, paths []string) ([]string, error) {
 	tidyLines := make([]string, len(lines))
 	var untidy []int

@@ -32,7 +32,7 @@ type side struct {
 	headers []string
 }
 
-// over returns f with its unset fields filled in from shared.
+// over returns the flags for one endpoint, using the flags that apply to both endpoints (shared) as defaults.
 func (f serverFlags) over(shared serverFlags) serverFlags {
 	f.user = cmp.Or(f.user, shared.user)
 	f.proxy = cmp.Or(f.proxy, shared.proxy)
@@ -65,7 +65,7 @@ func (f serverFlags) hasSSHKey() bool {
 type server struct {
 	serverFlags
 	headers []string
-	// network is nil if no option was given.
+	// network holds the network settings. It is nil if no network flag was given.
 	network *pb.Network
 	ssh     *login.SSHSettings
 	netrc   login.Netrc
@@ -88,7 +88,8 @@ type connector struct {
 	// servers and netrc cache the results of loadServer.
 	servers map[serverKey]*server
 	netrc   login.Netrc
-	// onlyGivenLogins prevents the environment from overriding a sync's stored settings.
+	// onlyGivenLogins disables proxies and credentials from the environment, so that they do not override a sync's
+	// stored settings.
 	onlyGivenLogins bool
 }
 
@@ -115,7 +116,8 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 		login.ReadProxyVariables(n, a.Lookup)
 		c.netrc = login.ReadNetrc(a)
 		s.netrc = c.netrc
-		// Without --server, --tls-ca must be meant for the server in the URL.
+		// --tls-ca normally verifies the godwit service. Without --server there is none, so use it to verify the file
+		// server instead.
 		s.caFile = cmp.Or(s.caFile, c.Target.CAFile)
 		if c.Target.CertFile != "" {
 			fmt.Fprintln(a.Stderr, "godwit: --tls-cert has no effect without --server; use --cert to authenticate to the file server")
@@ -218,16 +220,16 @@ func (c *connector) bucketNetwork(ends ...*pb.Endpoint) *pb.Network {
 	return n
 }
 
-// proxyReachesS3 reports whether --proxy applies to an S3 endpoint in ends. A service uses its own settings to connect
-// to its remotes.
+// proxyReachesS3 reports whether any of the endpoints is in S3 and is reached through --proxy. The flag does not apply
+// to named remotes on a service, because the service connects to those with its own settings.
 func proxyReachesS3(onService bool, ends ...*pb.Endpoint) bool {
 	inS3 := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).S3 }
 	inRemote := func(at *pb.Endpoint) bool { return at.GetRemote() != "" }
 	return slices.ContainsFunc(ends, inS3) && (!onService || !slices.ContainsFunc(ends, inRemote))
 }
 
-// connectBuckets adds the network settings for buckets. It must run after the settings for the server endpoint, if any,
-// were added.
+// connectBuckets adds the network settings for bucket endpoints. If the other endpoint is a server, its settings must
+// be added first.
 func (c *connector) connectBuckets(t *pb.Transfer, f *file) {
 	n := c.bucketNetwork(t.GetSource(), t.GetDestination())
 	hasServer := f.from.Scheme().HasHost() || f.to.Scheme().HasHost()
@@ -265,8 +267,8 @@ func (s *server) loginFor(bare, userinfo string) (string, error) {
 	return given + ":" + password, err
 }
 
-// dropCredentials removes the credentials from a download whose URL came from a document, if the download is on a
-// different server than original, the URL they were given for.
+// dropCredentials removes the credentials from a download whose URL came from an input list or Metalink, unless it is
+// on the same server as original, the URL for which the credentials were given.
 func (c *connector) dropCredentials(t *pb.Transfer, original string) {
 	from, err := url.Parse(original)
 	to, err2 := url.Parse(t.GetSource().GetUrl())
@@ -298,7 +300,8 @@ func (c *connector) connectServers(t *pb.Transfer, r route, f *file) error {
 	}
 
 	if r != folders && !twoServers {
-		// With only one server, store its settings on the transfer, where all godwit versions expect them.
+		// If only one endpoint is a server, store its settings on the transfer rather than on the endpoint, for
+		// compatibility with older godwit versions.
 		s := &c.source
 		at := t.GetSource()
 		if r == uploads {

@@ -22,14 +22,14 @@ import (
 type spellingCheck struct {
 	*invocation
 	session *session.Session
-	// first maps each case-folded destination to the first destination seen with that spelling.
+	// first maps each case-folded destination to the first original spelling that was seen.
 	first map[string]string
-	// settled records the folders that need no further probing.
+	// settled records the folders whose case sensitivity does not need to be checked again.
 	settled map[probeKey]bool
 }
 
-// probeKey identifies a folder and a class of names. A folder that distinguishes one pair of ASCII names distinguishes
-// all of them.
+// probeKey is the cache key for the result of testing whether a folder is case-sensitive. It records whether the tested
+// names were ASCII, because one result holds for all ASCII names.
 type probeKey struct {
 	folder string
 	ascii  bool

@@ -139,7 +139,7 @@ func (c *syncCommand) checkSchedule() error {
 	return nil
 }
 
-// warnOfDropped warns about settings that old had and its replacement does not. old may be nil.
+// warnOfDropped warns about settings of the old sync that are missing from the sync that replaces it. old may be nil.
 func (c *syncCommand) warnOfDropped(ctx context.Context, s *session.Session, old *pb.Sync) {
 	if old == nil || (old.GetDryRun() && !old.GetOnlyDryRuns()) { // a dry run stores no settings
 		return
@@ -222,8 +222,8 @@ func newSyncRun(a *cli.App) *cobra.Command {
 			return nil, err
 		}
 		if m.GetPaused() && !c.sync.GetDryRun() {
-			// Programs use --files-from to report new files, so the paths are queued: they must neither override the
-			// pause nor be lost.
+			// The sync stays paused, and the paths are queued until it is resumed. Programs use --files-from to report
+			// new files, and such a report should neither resume the sync nor be lost.
 			c.App.Warn("sync is paused: the files are queued until you run " + submit.SyncCommandLine(&c.Target, "resume", name))
 		}
 		return s.RunSyncFiles(ctx, name, paths, c.sync.GetDryRun())

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// checkEarlierFailures returns an error if a file failed since the last fully successful run and no later run handled
-// it. A run limited to listed files can complete despite such a failure.
+// checkEarlierFailures returns an error if a file has failed since the last fully successful run and no later run has
+// processed it. A run that is limited to specific files can succeed despite such a failure.
 func (c *command) checkEarlierFailures(ctx context.Context, s *session.Session, m *pb.Sync) error {
 	handled := map[string]bool{}
 	for _, run := range runsSinceFailure(m) {
@@ -35,8 +35,9 @@ func (c *command) checkEarlierFailures(ctx context.Context, s *session.Session, 
 	return nil
 }
 
-// runsSinceFailure returns the runs that have reports, excluding dry runs, from the newest back to the earliest run
-// with a failed file since the last success.
+// runsSinceFailure returns the runs needed to find the files that are still failing, newest first. Of the runs since
+// the sync last succeeded, these are the oldest one with a failed file and all later ones. Dry runs and runs without a
+// report are omitted.
 func runsSinceFailure(m *pb.Sync) []*pb.SyncRun {
 	var runs []*pb.SyncRun
 	end := 0

@@ -13,8 +13,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// confirmReversal asks for confirmation before overwriting newer files or deleting files if an existing sync copies in
-// the opposite direction. Swapped arguments would otherwise overwrite the user's files with their backup.
+// confirmReversal guards against swapped arguments, which would overwrite the user's files with their backup. If an
+// existing sync copies in the opposite direction, it asks for confirmation before newer files are overwritten or files
+// are deleted.
 func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	overwrites := c.ifExists == "overwrite" || (c.ifExists == "" && !c.removesSource() && !c.sync.GetOutbox())
 	if want.GetDryRun() || want.GetUpdate() || !overwrites {

@@ -54,7 +54,8 @@ func (inv *invocation) checkUnset(name string) error {
 	return nil
 }
 
-// forEachEnd expands the "*" in field paths to each non-local endpoint of t.
+// forEachEnd replaces each field path that starts with "*" with one path for the source of t and one for its
+// destination. Local endpoints are skipped, and it is an error if both are local.
 func forEachEnd(fields []string, t *pb.Transfer) (all []string, _ error) {
 	for _, field := range fields {
 		rest, ofEnds := strings.CutPrefix(field, "*")

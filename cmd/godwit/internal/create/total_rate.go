@@ -14,7 +14,7 @@ import (
 // totalRate is the value of --total-rate.
 type totalRate struct {
 	text string
-	// key is set by the first call of apply.
+	// key identifies the shared rate limit. It is computed by the first call to apply.
 	key string
 }
 
@@ -28,10 +28,9 @@ func (r *totalRate) Set(text string) error {
 	return err
 }
 
-// apply makes a transfer share the rate limit with the other transfers of its command, by giving
-// them all the same key. The key stays the same when the command is repeated, even with a longer
-// list, so that old and new transfers share one limit. The key is too short to be used to confirm a
-// guess at a password in a URL.
+// apply makes t share a rate limit with the command's other transfers by giving them all the same key. Repeating the
+// command produces the same key, even if the input list has grown, so old and new transfers share the limit. The key is
+// a hash of the arguments, truncated so that it cannot be used to brute-force a password in a URL.
 func (r *totalRate) apply(t *pb.Transfer, flags *pflag.FlagSet) {
 	if r.text == "" {
 		return

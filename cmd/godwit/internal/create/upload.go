@@ -103,8 +103,8 @@ func (u *uploader) complete(t *pb.Transfer, f *file) (err error) {
 	return nil
 }
 
-// downloadToStore converts an upload to a bucket or folder into a download, in which the node fetches the source into
-// its store. Upload-only options are left in the request so that the node rejects them.
+// downloadToStore converts an upload to a bucket or local folder into the equivalent download. Upload-only options are
+// left in the request so that the node rejects them.
 func downloadToStore(t *pb.Transfer, f *file) error {
 	url := t.GetDestination().GetUrl()
 	if f.to.IsFolder() {

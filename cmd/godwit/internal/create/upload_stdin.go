@@ -32,8 +32,8 @@ func (u *uploader) putInput(ctx context.Context, s *session.Session, t *pb.Trans
 	return err
 }
 
-// putFrom spools input and uploads it. If the input is too large for the disk, an upload to a bucket starts early and
-// streams the rest, provided that this process stays attached to supply it.
+// putFrom spools input to disk and uploads it. If the input is too large for the disk and the destination is a bucket,
+// the upload starts early and streams the remainder. This is possible only if the command stays in the foreground.
 func (u *uploader) putFrom(ctx context.Context, s *session.Session, t *pb.Transfer, input io.Reader) error {
 	start := &startReader{r: contextReader{ctx: ctx, r: input}}
 	if s.Embedded() && !u.Detached() && !u.NoStart && place.SchemeOf(t.GetDestination().GetUrl()).HasBuckets() {

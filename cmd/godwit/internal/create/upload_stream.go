@@ -16,16 +16,18 @@ const (
 	// streamPart is the initial part size in bytes. It keeps parts within 64 MiB for the first 100 GiB, and allows
 	// streams of up to 484 GiB.
 	streamPart = 16 << 20
-	// maxStart is the size in bytes beyond which an input is spooled completely, because the disk can then hold more
-	// than a stream could.
+	// maxStart is the amount of spooled input, in bytes, after which the upload no longer switches to streaming. A disk
+	// that has held this much has room for more than a stream could upload, so the rest is spooled too.
 	maxStart = 242 << 30
-	// streamGCPercent keeps garbage small relative to the part buffers.
+	// streamGCPercent is the GOGC value used while streaming. It is low because the large part buffers would otherwise
+	// let a lot of garbage accumulate.
 	streamGCPercent = 20
 	// spaceInterval is the number of bytes read between free space checks.
 	spaceInterval = 1 << 20
 )
 
-// startReader reads the beginning of an input, and returns EOF early if the spool is full.
+// startReader reads the part of an input that is spooled to disk. It returns io.EOF early once the spool is full, so
+// that the caller can stream the rest.
 type startReader struct {
 	r io.Reader
 	// isFull reports whether a spool of the given size has reached its limit. If it is nil, the whole input is spooled.

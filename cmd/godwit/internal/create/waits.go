@@ -11,8 +11,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// retriesUnavailable reports whether the command's own lookups and removals retry when a location is unavailable, not
-// just when it is busy. A detached submission must not wait for its source.
+// retriesUnavailable reports whether lookups and removals made by the command itself are retried when a server is
+// unavailable, rather than only when it is busy. With --detach they are not, because the command should return without
+// waiting for the source.
 func (inv *invocation) retriesUnavailable() bool {
 	if inv.kind&(lsCmd|checkCmd|rmCmd) != 0 {
 		return inv.flagSet.Changed("retries")
@@ -23,8 +24,8 @@ func (inv *invocation) retriesUnavailable() bool {
 // silentWait is how long a command may wait for a busy location before printing a warning.
 const silentWait = 2 * time.Second
 
-// waitPrinter returns a function that prints a retry warning once the delays since the last warning add up to
-// silentWait.
+// waitPrinter returns a callback that is invoked before each retry. It prints a warning whenever the accumulated delay
+// since the last warning reaches silentWait.
 func (inv *invocation) waitPrinter() func(*pb.RetryWait) {
 	var mu sync.Mutex
 	var silent time.Duration

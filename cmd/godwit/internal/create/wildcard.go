@@ -66,14 +66,15 @@ func (m *matcher) expandsNow(ctx context.Context, s *session.Session, w *address
 	return matched, ifUndecided(w, err)
 }
 
-// undecidedError wraps a listing error that left a wildcard or source unresolved.
+// undecidedError wraps a listing error that made it impossible to tell which files a wildcard or source refers to.
 type undecidedError struct{ error }
 
 func (e undecidedError) Unwrap() error { return e.error }
 
-// ifUndecided returns err as an undecidedError if treating w as a literal name could wrongly report a missing file.
-// Otherwise it returns nil, and the error surfaces when the name is used. A wildcard without * is treated as a literal
-// name if its folder cannot be listed at all.
+// ifUndecided decides whether a failure to list the folder of wildcard w is fatal. It returns nil if the command can go
+// on to treat w as a literal file name, in which case any real problem is reported when that name is used. It returns
+// an undecidedError if that could wrongly report a missing file: when the error is temporary, or when w contains * and
+// the folder cannot be listed.
 func ifUndecided(w *address.Wildcard, err error) error {
 	code := errcode.Code(client.CodeOf(err))
 	unlistable := strings.HasPrefix(string(code), "list.") && code != errcode.NotFolder
@@ -128,7 +129,8 @@ func (m *matcher) warnOfLink(name string) {
 	m.warn("skipping symlink %s; specify it without a wildcard to include it", cli.Printable(name))
 }
 
-// candidates lists the entries against which a wildcard is matched.
+// candidates lists the entries against which a wildcard is matched. A file that an interrupted move left under a
+// temporary name is yielded under its original name.
 func (m *matcher) candidates(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest) iter.Seq2[*pb.Entry, error] {
 	scheme := place.SchemeOf(listing.GetPlace().GetUrl())
 	return func(yield func(*pb.Entry, error) bool) {

@@ -14,14 +14,14 @@ import (
 // marker is an empty object that stands for a folder, such as "table" next to "table/part-0". As in a sync, markers are
 // not copied to real file systems, where they would conflict with the folder.
 type marker struct {
-	// entry comes from a listing of folder.
+	// entry is the marker's entry in the listing of folder.
 	folder *pb.Endpoint
 	entry  *pb.Entry
 }
 
 // markerFinder finds folder markers among a wildcard's matches.
 type markerFinder struct {
-	// empty holds the empty matches, by path, that are not yet known to be markers.
+	// empty maps paths to the matching zero-length objects that may still turn out to be folder markers.
 	empty   map[string]emptyMatch
 	omitted map[*file]bool
 	// found lists the markers, parents before children.
@@ -37,14 +37,17 @@ func newMarkerFinder() *markerFinder {
 	return &markerFinder{empty: map[string]emptyMatch{}, omitted: map[*file]bool{}}
 }
 
-// addEmpty records an empty match as a possible marker.
+// addEmpty records a zero-length object that matched the wildcard, since it may turn out to be a placeholder for a
+// folder. This matters only when copying from a bucket to a file system.
 func (m *markerFinder) addEmpty(f *file, candidate marker) {
 	if f.from.Scheme().HasBuckets() && !f.to.Scheme().HasBuckets() {
 		m.empty[f.nameInFolder] = emptyMatch{f, candidate}
 	}
 }
 
-// observe must be called with each path in the listing. It relies on a marker preceding its folder's contents.
+// observe checks whether a parent folder of path was listed earlier as an empty object, and if so records that object
+// as a folder marker. It must be called for each path in the listing, in order, and assumes that a marker is listed
+// before the folder's contents.
 func (m *markerFinder) observe(path string) {
 	for i := range len(path) {
 		if path[i] != '/' {

@@ -28,7 +28,8 @@ func (m *matcher) removesMatches(ctx context.Context, s *session.Session, folder
 	return err == nil, err
 }
 
-// expandsSource is like expands for a source of cp or mv.
+// expandsSource reports whether a cp or mv source that contains wildcard characters should be treated as a pattern
+// rather than as a literal name. The rules are stricter for mv, because it removes the matches.
 func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
 	if !m.moves {
 		return m.expands(ctx, s, w, to)

@@ -17,21 +17,21 @@ import (
 
 const (
 	mebibyte = 1 << 20
-	// minSize is the minimum file size in bytes. A much smaller file is fetched as a single part, so a kill would lose
-	// all its progress.
+	// minSize is the minimum file size in bytes. A much smaller file would be fetched as a single part and lose all its
+	// progress when the node is killed.
 	minSize = 8 * mebibyte
 	// maxTransfers is small enough for all transfers to run on one node.
 	maxTransfers = 32
 	// maxNodes limits the cluster to a size that one machine can run.
 	maxNodes = 9
-	// maxConnections is the number of parts fetched concurrently per file. A file has at least 16 parts, and a kill
-	// affects only those in flight.
+	// maxConnections is the number of parts fetched concurrently per file. A file has at least 16 parts, and only those
+	// in flight are lost when a node is killed.
 	maxConnections = 4
-	// maxWaste is the number of bytes per transfer that may be sent twice even if its node is not killed. Data in the
-	// socket buffers is lost when a connection is closed at the boundary with another connection's range.
+	// maxWaste is the number of bytes per transfer that may be sent twice even if its node is not killed. A connection
+	// is closed when it reaches a range that another connection is fetching, and any data in its socket buffers is
+	// lost.
 	maxWaste = maxConnections * mebibyte / 2
-	// defaultPace is how long the origin takes to send a file. It is long enough for a user to
-	// watch.
+	// defaultPace is how long the demo's web server takes to send a file. It is slow enough for a user to follow.
 	defaultPace = 9 * time.Second
 	// killAtPercent is the overall progress, in percent, at which a node is killed.
 	killAtPercent = 40
@@ -46,9 +46,9 @@ type command struct {
 	noProgress bool
 	// ui also shows the demo in the web UI.
 	ui bool
-	// pace is how long the origin takes to send a file. Tests shorten it.
+	// pace is how long the demo's web server takes to send a file. Tests shorten it.
 	pace time.Duration
-	// corrupt makes the origin send a wrong byte, so that tests can verify that the demo detects it.
+	// corrupt makes the demo's web server send a wrong byte, so that tests can verify that the corruption is detected.
 	corrupt bool
 }
 

@@ -44,10 +44,11 @@ type demoRun struct {
 type download struct {
 	*servedFile
 	last *pb.Transfer
-	// owners are the nodes that owned the download, one for each epoch.
+	// owners lists the nodes that have owned the download, in order.
 	owners []string
 	epoch  int64
-	// orphaned reports whether the killed node owned the download. resumed is when it got a new owner.
+	// orphaned reports whether the download was owned by the node that was killed. resumed is the time at which another
+	// node took it over.
 	orphaned bool
 	resumed  time.Time
 }
@@ -146,8 +147,8 @@ func (p *demoRun) follow(ctx context.Context, enough func() bool) error {
 	return nil
 }
 
-// update stores the latest state and reports whether the download changed owners. A node counts as the owner only once
-// the epoch increases; until the node claims the download, the state still shows the old epoch.
+// update stores the latest state and reports whether the download changed owners. A new owner is recorded only when the
+// epoch increases, because the state keeps the old epoch until the new node has claimed the download.
 func (d *download) update(t *pb.Transfer) (again bool) {
 	d.last = t
 	owner := t.GetOwner()

@@ -30,7 +30,8 @@ type folderResult struct {
 
 func folderFile(i int) string { return fmt.Sprintf("%d/file-%d.bin", i%10, i) }
 
-// startSync fills a folder and syncs it, slowly enough to be in progress when a node is killed.
+// startSync creates files in a folder and starts syncing it, slowly enough that the sync is still running when a node
+// is killed.
 func (p *demoRun) startSync(ctx context.Context) error {
 	for i := range folderFiles {
 		name := filepath.Join(p.path(sourceFolder), folderFile(i))

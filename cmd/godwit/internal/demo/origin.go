@@ -89,7 +89,8 @@ type origin struct {
 	url, secret string
 	http        *http.Server
 
-	// runs is the set of task IDs received in signed webhook deliveries. A redelivery has the same ID.
+	// runs is the set of task IDs received in signed webhook deliveries. It is used to count how often the task ran,
+	// since a redelivery has the same ID.
 	runs sync.Map
 }
 

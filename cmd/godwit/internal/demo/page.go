@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// pagePace is how long the origin takes to send a file with --ui. The speed chart is sampled every five seconds and
-	// needs several samples before the kill.
+	// pagePace is how long the demo's web server takes to send a file with --ui. The speed chart is sampled every five
+	// seconds and needs several samples before a node is killed.
 	pagePace = 45 * time.Second
 	// pageTimeout is how long the web UI stays available.
 	pageTimeout = 24 * time.Hour

@@ -68,7 +68,7 @@ func (p *demoRun) report() outcome {
 		maxRefetch := int64(maxWaste)
 		epochs := 1 + balancedMoves(d.last)
 		if d.orphaned {
-			// The parts in flight are lost, and another node continues.
+			// The parts that were in flight when the node was killed must be fetched again by the new owner.
 			interrupted = true
 			maxRefetch += maxConnections * p.partSize()
 			epochs = max(2, t.Epochs)

@@ -63,7 +63,8 @@ func firstMembers(ctx context.Context, s *session.Session, group string) (member
 			if err != nil {
 				return nil, err
 			}
-			// A member may change status between two listings, or move to another group while it is being listed.
+			// Skip duplicates and former members. A transfer may change status between two listings, or move to another
+			// group while it is being listed.
 			if !seen[t.GetId()] && t.GetCompletionGroup() == group {
 				seen[t.GetId()] = true
 				members = append(members, t)

@@ -8,9 +8,9 @@ import (
 	"godwit/transfer/completion"
 )
 
-// retryCompletion retries a group or, if its retries failed too, the most recent one; retrying the original would just
-// return the first retry. A retry that already ran its task is not retried, because a task that runs this command would
-// then loop forever.
+// retryCompletion retries a completion group. Each retry creates a new group, and retrying the original again would
+// only return that group. So if earlier retries have failed too, it retries the most recent one. It stops at a retry
+// group that has already run its task, because a task that runs this command would otherwise loop forever.
 func retryCompletion(s *session.Session, ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	g, _ := s.CompletionGroup(ctx, id) // RetryCompletionGroup reports any error
 	for g = retryOf(ctx, s, g); g.GetStatus() == pb.CompletionGroup_FAILED && g.GetTask() == nil; g = retryOf(ctx, s, g) {
@@ -25,7 +25,7 @@ func retryOf(ctx context.Context, s *session.Session, g *pb.CompletionGroup) *pb
 		return nil
 	}
 	next, _ := s.CompletionGroup(ctx, completion.RetryID(completion.Spec{ID: g.GetId(), Parent: g.GetParent()}))
-	// A retry older than g is left over from an earlier group with the same ID.
+	// A retry group that is older than g belongs to an earlier group that had the same ID.
 	if next.GetParent() != g.GetId() || next.GetCreateTime().AsTime().Before(g.GetCreateTime().AsTime()) {
 		return nil
 	}

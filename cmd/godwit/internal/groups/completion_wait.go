@@ -58,7 +58,7 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	var waiting error
 	last, err := s.WaitCompletionGroup(ctx, id, func(g *pb.CompletionGroup) {
 		show(g)
-		// With --timeout or a service, the user has already chosen how long to wait.
+		// Do not give up early with --timeout or --server, because the user has then already chosen how long to wait.
 		if c.timeout > 0 || !s.Embedded() {
 			return
 		}
@@ -95,8 +95,9 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	return failure
 }
 
-// onlyWaitingMembers returns an error if all of a group's unfinished members would have failed without the default long
-// retry period. Otherwise a script that passed only --detach would wait for two weeks.
+// onlyWaitingMembers returns an error if there is no point in waiting for a group: every unfinished member would
+// already have failed, were it not for the long default retry period of background jobs. A script that merely passed
+// --detach would otherwise wait for two weeks.
 func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.CompletionGroup) error {
 	m := g.GetMembers()
 	open := m.GetTotal() - m.GetCompleted() - m.GetFailed() - m.GetCanceled()

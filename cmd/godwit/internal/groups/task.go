@@ -159,7 +159,7 @@ func taskDetails(w io.Writer, t *pb.Task, now time.Time) {
 		rows = append(rows, [2]string{"attempt", attemptText(attempt)})
 		label := "output"
 		for line := range strings.Lines(attempt.GetOutput()) {
-			// The space keeps an empty line from being omitted.
+			// Use a space for an empty line, because PrintProperties omits empty values.
 			rows = append(rows, [2]string{label, cmp.Or(strings.TrimSuffix(line, "\n"), " ")})
 			label = ""
 		}

@@ -118,8 +118,8 @@ The first run starts immediately. Running the command again returns the existing
 			if err != nil {
 				return err
 			}
-			// Parse the list here to report errors early. The server reads it later, and reports
-			// other errors then.
+			// Parse the list here to report syntax errors early. Other errors are reported later, when the server reads
+			// it.
 			list, err := manifest.Parse(want.GetManifest(), manifest.Options{MaxBytes: warm.MaxList})
 			if invalid := (*errcode.Error)(nil); errors.As(err, &invalid) {
 				return &cli.Error{

@@ -51,7 +51,8 @@ func (f *webhookFlags) message() (*pb.Webhook, error) {
 	if f.secretFile == "" {
 		return hook, nil
 	}
-	// An empty file is an error, not a request to generate a secret.
+	// Reject an empty file. Passing on an empty secret would make the server generate one, which is not what the user
+	// asked for.
 	hook.Secret, err = cli.ReadSecret("--webhook-secret-file", f.secretFile)
 	if err == nil && hook.GetSecret() == "" {
 		err = cli.Usagef("--webhook-secret-file: file is empty")

@@ -44,8 +44,8 @@ func (c *Cookies) ForNode() node.Cookies {
 // Empty reports whether there are no cookies to save.
 func (c *Cookies) Empty() bool { return c.current.File() == new(cookies.Jar).File() }
 
-// Load reads a cookie file in the format written by browsers, curl and wget. It calls warn for skipped lines, and saves
-// it to warn later about expired cookies that are not sent.
+// Load reads a cookie file in the format written by browsers, curl and wget. It calls warn for each skipped line, and
+// again later if an expired cookie is not sent.
 func (c *Cookies) Load(flag, file string, warn func(string)) error {
 	saved, err := cli.File{Flag: flag, Name: file}.Bytes()
 	if err != nil {
@@ -141,8 +141,8 @@ func replaceFile(path, content string) error {
 	return err
 }
 
-// IsNewJar reports whether the file to load is the file to save and does not exist yet, as in the first
-// run of a script.
+// IsNewJar reports whether cookies are loaded from and saved to the same file and that file does not exist yet, as on
+// the first run of a script.
 func IsNewJar(load, save string) bool {
 	_, err := os.Stat(load)
 	return load == save && errors.Is(err, fs.ErrNotExist)

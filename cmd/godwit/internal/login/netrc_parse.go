@@ -46,8 +46,8 @@ func (n Netrc) entries() []netrcEntry {
 
 const netrcSpace = " \t\r\n"
 
-// cutNetrcValue cuts the value of a keyword. A value on the same line as its keyword may start with
-// #.
+// cutNetrcValue cuts the value that follows a keyword. A leading # does not start a comment if the value is on the same
+// line as its keyword.
 func cutNetrcValue(s string) (value, rest string) {
 	if s = strings.TrimLeft(s, " \t"); strings.HasPrefix(s, "#") {
 		return cutNetrcWord(s)

@@ -120,15 +120,15 @@ func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
 		}
 	}
 	if server := &route.Hosts[last]; keys != "" && !target.HasKey && len(server.IdentityFiles) == 0 {
-		// List the default key files explicitly. Otherwise the transfer's keys would replace them
-		// and the agent.
+		// List the default key files explicitly. Otherwise only the keys stored with the transfer would be used, and
+		// the default keys and the agent would be ignored.
 		server.IdentityFiles = node.UserSSH(s.App.Lookup).Keys
 	}
 	return openssh.FormatConfig(asked, route), keys, nil
 }
 
-// route returns the route to a host from the SSH configuration. If the configuration has the host
-// name as the user typed it, that spelling is used.
+// route looks up how to reach a host, including any jump hosts, in the SSH configuration. If the configuration has an
+// entry for the host name exactly as the user typed it, that entry is used.
 func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Route, err error) {
 	if err := s.load(); err != nil {
 		return route, err
@@ -153,9 +153,8 @@ func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Rou
 	return route, nil
 }
 
-// Key reads the key file of --key, and returns the decrypted key followed by its certificate, if
-// any. The file may instead hold a public key, which selects a key of the agent. certificateFile
-// may be empty.
+// Key reads the file given by --key and returns the decrypted key followed by its certificate, if any. The file may
+// instead contain a public key, which selects the matching key in the SSH agent. certificateFile may be empty.
 func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
 	text, err := openssh.ReadKeyFile(file)
 	if err != nil {

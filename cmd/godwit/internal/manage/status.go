@@ -22,7 +22,7 @@ type statusSection struct {
 	title string
 	// rows is the maximum number of rows shown per job kind.
 	rows int
-	// filters holds the "transfer ls" flags that together list all of the section's transfers.
+	// filters holds the flags for the "transfer ls" commands that together list all transfers in the section.
 	filters []string
 }
 

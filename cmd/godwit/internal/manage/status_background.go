@@ -71,7 +71,8 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 	return b
 }
 
-// thenRow returns the row for a ticket's --then command, using the ID of the ticket's first job.
+// thenRow returns the status row for a background job's --then command. The command has no ID of its own, so the row
+// shows that of the job's first transfer or sync.
 func thenRow(t *background.Ticket, section pb.StatusRow_Section, description string) *pb.StatusRow {
 	first := workOf(t)[0]
 	return &pb.StatusRow{Section: section, Kind: first.kind, Id: first.id, Destination: cli.Printable(t.Then), Description: description}
@@ -105,8 +106,8 @@ func stallOf(ctx context.Context, t *background.Ticket) stall {
 	return stall{reason: "interrupted while running in the background", resumable: true}
 }
 
-// describe adds background information to a transfer or sync row. interrupted indicates that the job is paused even
-// though no user paused it.
+// describe updates the status row of a transfer or sync to say whether it is running in the background or, if it has
+// stalled, why and how to resume it. interrupted is set if the job is paused even though no user paused it.
 func (b *backgroundStatus) describe(row statusRow, interrupted bool) statusRow {
 	followed := b.followed.Transfers[row.GetId()]
 	if row.GetKind() == kindSync {

@@ -39,7 +39,8 @@ func readAllJobs(ctx context.Context, a *cli.App, s *session.Session, t *session
 		if err != nil {
 			return all, err
 		}
-		// The suggested commands take their flags from Args.
+		// Make the commands suggested in the status output target this namespace. They copy their flags from Args, so
+		// add --namespace there.
 		advisor := &cli.App{Stderr: a.Stderr, Lookup: a.Lookup, Command: a.Command, RootFor: a.RootFor}
 		advisor.Args = slices.Concat(a.Args, []string{"--namespace", name})
 		jobs, err := readJobs(ctx, advisor, scoped)

@@ -52,7 +52,7 @@ func (c clusterStatus) checkDrained() error {
 	return nil
 }
 
-// inOutage reports whether jobs depend on a node that cannot reach the state store.
+// inOutage reports whether jobs are blocked because a node they depend on cannot reach the state store.
 func (c clusterStatus) inOutage() bool {
 	return slices.ContainsFunc(c, func(n *pb.Node) bool { return n.GetImpairment() == noStore && n.GetShards() > 0 }) ||
 		(c.withoutStore() != "" && !slices.ContainsFunc(c, func(n *pb.Node) bool { return nodeResult(n) == resultAlive }))

@@ -34,7 +34,7 @@ type statusRow struct {
 	*pb.StatusRow
 	// result is a one-word summary of the state.
 	result string
-	// repair is a command that must run before the next step, or "".
+	// repair is a command that the user must run before the row's suggested next step, or "".
 	repair string
 	// hint is the hint included in the description, if any.
 	hint string
@@ -58,7 +58,8 @@ func (row *statusRow) addHint(hint string) {
 	row.Description += "; " + hint
 }
 
-// message returns the machine-readable form of the row, which can hold only one next step.
+// message returns the machine-readable form of the row. That form has room for only one suggested command, so a second
+// one is appended to the description.
 func (row statusRow) message() *pb.StatusRow {
 	m := proto.CloneOf(row.StatusRow)
 	m.Id = row.qualifiedID()
@@ -88,8 +89,8 @@ func statusLists() []*pb.ListTransfersRequest {
 	}
 }
 
-// statusRows returns a row for every sync, and enough rows for other jobs to overflow each section's limit if that many
-// exist.
+// statusRows returns the rows of the status output. Every sync gets a row. For other jobs it fetches only a little more
+// than can be shown, which is enough to tell whether a section is truncated.
 func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRow, error) {
 	inBackground := readBackgroundStatus(ctx, a, s)
 	rows := inBackground.commands
@@ -335,8 +336,8 @@ func isInterrupted(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
 }
 
-// stateShows reports whether a sync's state description already explains why it needs attention. The description does
-// not cover warnings or the failure of an earlier run.
+// stateShows reports whether a sync's status line already explains why the sync needs attention, so that the cause need
+// not be printed as well. The status line never covers warnings or the failure of an earlier run.
 func stateShows(m *pb.Sync, cause *pb.Error) bool {
 	ofSchedule := []errcode.Code{errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
 	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(healthyStatuses, m.GetStatus()) || progress.AwaitsReturn(m)

@@ -16,8 +16,8 @@ import (
 
 // This file suggests next steps for jobs that need attention. Only the node decides whether a job needs attention.
 
-// steps holds two subcommands for a job that needs attention: next addresses the problem, and dismiss clears it without
-// fixing it.
+// steps holds the two subcommands to suggest for a job that needs attention. next addresses the problem, and dismiss
+// clears the alert without fixing it.
 type steps struct{ next, dismiss string }
 
 // advise moves a row to the "Needs attention" section and sets its suggested commands.
@@ -27,7 +27,7 @@ func (s steps) advise(a *cli.App, row *pb.StatusRow) {
 	row.DismissStep = a.CommandLine(row.GetKind(), s.dismiss, row.GetId())
 }
 
-// adviseRepair is like advise, but also suggests a repair to apply first if the next step would otherwise fail again.
+// adviseRepair is like advise, but also suggests a fix to apply first if the job would otherwise fail again.
 func (s steps) adviseRepair(a *cli.App, row *statusRow, repair submit.Repair) {
 	if repair.Hint != "" {
 		row.addHint(repair.Hint)
@@ -41,7 +41,8 @@ func (s steps) adviseRepair(a *cli.App, row *statusRow, repair submit.Repair) {
 	}
 }
 
-// dismissLabel returns the label for a dismiss command. Only ack is nondestructive.
+// dismissLabel returns the label shown next to the command that clears a job's alert. An ack command only clears the
+// alert. Any other command also abandons the job, so its label warns about that.
 func dismissLabel(step string) string {
 	if words := strings.Fields(step); len(words) > 2 && words[2] == "ack" {
 		return "dismiss"
@@ -61,7 +62,7 @@ var notForRetry = map[errcode.Code]bool{
 	errcode.WebPage:        true,
 }
 
-// transferSteps returns the steps for a transfer that needs attention.
+// transferSteps returns the subcommands to suggest for a transfer that needs attention.
 func transferSteps(t *pb.Transfer) steps {
 	switch status := t.GetStatus(); {
 	case status == pb.Transfer_IDLE:
@@ -78,7 +79,8 @@ func transferSteps(t *pb.Transfer) steps {
 	return steps{"retry", "ack"}
 }
 
-// mayHaveExpired reports whether a web server rejected a source URL that may be signed or that worked before.
+// mayHaveExpired reports whether a download may have failed because its URL expired. This is assumed if the server
+// rejected a URL that may be signed or that worked earlier.
 func mayHaveExpired(t *pb.Transfer) bool {
 	refusals := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN", "NOT_FOUND", "GONE"}
 	e := t.GetError()
@@ -86,7 +88,7 @@ func mayHaveExpired(t *pb.Transfer) bool {
 	return refused && t.GetDirection() == pb.Transfer_DOWNLOAD && (t.GetSource().GetQueryHidden() || t.GetProgress().GetBytesDone() > 0)
 }
 
-// syncSteps returns the steps for a sync that needs attention.
+// syncSteps returns the subcommands to suggest for a sync that needs attention.
 func syncSteps(m *pb.Sync) steps {
 	counts := m.GetCounts()
 	leftFiles := counts.GetFailed()+counts.GetUnstable()+m.GetUnlistedFolders() > 0

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxTroubled is the maximum number of completion groups, and of tasks, that status reads.
+// maxTroubled limits how many completion groups and how many tasks the status command reads.
 const maxTroubled = 100
 
 // groupAndTaskRows returns rows for the completion groups and tasks that need attention.
@@ -97,7 +97,8 @@ func taskRow(a *cli.App, t *pb.Task, lostGroup bool, now time.Time) *pb.StatusRo
 	return row
 }
 
-// taskResult returns the result of a task that needs attention.
+// taskResult returns the one-word status shown for a task that needs attention. A task that is still pending is shown
+// as "failing".
 func taskResult(t *pb.Task) string {
 	if t.GetStatus() == pb.Task_PENDING {
 		return "failing"

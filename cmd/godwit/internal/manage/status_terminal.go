@@ -21,7 +21,7 @@ import (
 const (
 	defaultWidth = 80
 	gap          = "  "
-	// measureWidth is wide enough for "23h59m ago".
+	// measureWidth is the width of the age or percentage column. It is enough for "23h59m ago".
 	measureWidth = 10
 	// minNameWidth is the width reserved for names when IDs are long.
 	minNameWidth = 22

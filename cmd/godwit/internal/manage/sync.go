@@ -71,7 +71,7 @@ func newSyncVerb[T any](a *cli.App, v session.Verb[T]) *cobra.Command {
 	return session.NewVerb(a, v)
 }
 
-// requestedSync returns a sync with its most recently requested run.
+// requestedSync returns the state of the named sync for its most recently requested run.
 func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
 	return submit.CurrentRun(ctx, s, name, 0)
 }

@@ -20,7 +20,8 @@ var syncColors = cli.Palette{
 	"needs-approval": cli.Yellow,
 }
 
-// healthyStatuses are the statuses that give no indication that a sync needs attention.
+// healthyStatuses are the sync statuses that look normal to a user. If a sync with one of them needs attention, the
+// reason must be shown separately.
 var healthyStatuses = []pb.Sync_Status{pb.Sync_RUNNING, pb.Sync_COMPLETED, pb.Sync_CANCELED}
 
 func syncSchedule(m *pb.Sync) string {

@@ -97,13 +97,13 @@ func printReasons(a *cli.App, r *pb.ExplainTransferResponse) error {
 	})
 }
 
-// transferVerb describes a command that applies one action to each named or selected transfer.
+// transferVerb describes a subcommand that applies an action to each transfer given by ID or selected by a filter.
 type transferVerb struct {
 	name, short string
 	action      pb.BulkTransfersRequest_Action
 	do          func(*session.Session, context.Context, string) (*pb.Transfer, error)
-	// runs is the status of the transfers that the verb starts, if any. Without a server, the command runs them to
-	// completion or sends them to the background.
+	// runs is set for subcommands that start transfers, and names the status that those transfers have beforehand.
+	// Without a server, such a subcommand also runs them to completion or sends them to the background.
 	runs string
 }
 
@@ -183,7 +183,8 @@ func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []str
 				return t, err
 			}
 			if s.Embedded() && t.GetRetryFor() == nil && t.GetRetries() == request.DefaultRetries {
-				// Ignore errors: if the transfer already finished, it needs no long retry period.
+				// Give the transfer the long retry period of background jobs. Ignore errors, since a transfer that has
+				// already finished does not need it.
 				_, _ = s.Update(ctx, &pb.UpdateTransferRequest{Id: id, RetryFor: durationpb.New(request.BackgroundRetryFor)})
 			}
 			s.Keep(t.GetId(), t.GetStatus(), t)
@@ -224,8 +225,8 @@ func eachTransfer(a *cli.App, ids []string, do func(id string) (*pb.Transfer, er
 	return first
 }
 
-// stateAfterCommand describes a transfer after a command. After "set" it omits the old error, which would look like a
-// failure of the update.
+// stateAfterCommand describes the state of a transfer after a subcommand was applied to it. After "set" it omits any
+// earlier error, which would make the update appear to have failed.
 func stateAfterCommand(a *cli.App, t *pb.Transfer) string {
 	next := map[pb.Transfer_Status]string{pb.Transfer_FAILED: "retry", pb.Transfer_PAUSED: "resume"}[t.GetStatus()]
 	if a.Command.Name() == "set" && t.GetError() != nil && next != "" {

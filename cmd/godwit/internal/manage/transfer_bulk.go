@@ -27,8 +27,9 @@ func (c *selectionFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "list the selected transfers without making changes")
 }
 
-// request returns a bulk request for the selected transfers, or nil if they are given by ID and this is not a dry run.
-// A dry run request aliases ids, so the caller can still resolve them in place.
+// request builds a bulk request for the selected transfers. It returns nil if they are given by ID and need no bulk
+// request, which is the case except in a dry run. The request refers to the ids slice without copying it, so the caller
+// can still expand abbreviated IDs in place.
 func (c *selectionFlags) request(action pb.BulkTransfersRequest_Action, ids []string) (*pb.BulkTransfersRequest, error) {
 	filter, err := c.filters.request()
 	if err != nil {
@@ -57,7 +58,7 @@ func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.B
 	if err := a.Print(done, func(w io.Writer) { bulkText(w, done, req.GetDryRun()) }); err != nil {
 		return err
 	}
-	// A 0.9.0 server counts kept transfers but does not list them in Refused.
+	// Version 0.9.0 servers count the transfers that they left unchanged in Kept, but do not list them in Refused.
 	if n := max(len(done.GetRefused()), int(done.GetKept())); n > 0 {
 		return &cli.Error{
 			Code:    cli.CodeSomeFailed,

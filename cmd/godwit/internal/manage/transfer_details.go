@@ -64,7 +64,8 @@ func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
 		{deadlineLabel(t), cli.Stamp(t.GetAttentionDeadline())},
 		{"etag", t.GetEtag()},
 	})
-	// On a terminal, the timeline shows everything that the attempt table would, except for the URLs.
+	// A terminal shows the timeline, which has the same information as the attempt table except for the URLs. Print the
+	// table there only if several URLs were used.
 	if !cli.IsTerminal(w) || usedSeveralURLs(t.GetAttemptHistory()) {
 		attemptTable(w, t.GetAttemptHistory())
 	}
@@ -146,7 +147,7 @@ func protocolText(u *pb.Upload) string {
 	return cmp.Or(u.GetChosenProtocol(), u.GetProtocol())
 }
 
-// answerBody describes how much of the response to an upload is available to read.
+// answerBody describes how much of the server's response to an upload can still be read.
 func answerBody(t *pb.Transfer) string {
 	r := t.GetResponse()
 	if r.GetBodyBytes() == 0 {

@@ -7,7 +7,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// listFilters select transfers. All must match.
+// listFilters holds the flags that filter transfers. A transfer must match all of them.
 type listFilters struct {
 	statuses, labels       []string
 	direction, search      string

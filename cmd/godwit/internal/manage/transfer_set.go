@@ -29,7 +29,7 @@ type transferSetFlags struct {
 	start          cli.StartTime
 	whileAttached  bool
 	retryFor       time.Duration
-	// group, if given and empty, removes the transfer from its group.
+	// If group is explicitly set to "", the transfer is removed from its group.
 	group, completionGroup string
 	etag                   string
 }

@@ -12,14 +12,14 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// endReasons describes why a transfer left a node, by [pb.Attempt.EndReason].
+// endReasons maps each [pb.Attempt.EndReason] to a description of why the transfer stopped running on a node.
 var endReasons = map[string]string{
 	"died":     "node died: stopped responding",
 	"drained":  "handed over: node drained or stopped",
 	"balanced": "handed over to balance the load",
 }
 
-// hasMoved reports whether a transfer left a node during its recorded attempts.
+// hasMoved reports whether the transfer's attempt history shows that it moved off a node.
 func hasMoved(t *pb.Transfer) bool {
 	history := t.GetAttemptHistory()
 	return slices.ContainsFunc(history, func(a *pb.Attempt) bool {

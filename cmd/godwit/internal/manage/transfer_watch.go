@@ -90,7 +90,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 	return resultError(failures, len(ended))
 }
 
-// ids returns the named ids, or else the ids of all transfers in progress.
+// ids returns the IDs given as arguments or, if there are none, the IDs of all transfers in progress.
 func (w *watchCommand) ids(ctx context.Context, s *session.Session, named []string) ([]string, error) {
 	if len(named) > 0 {
 		return named, s.ResolveTransfers(ctx, named)
@@ -187,8 +187,8 @@ func (w *watchCommand) display(expected int) progress.Display {
 	return progress.NewWatchDisplay(w.a, w.quiet, expected)
 }
 
-// printResult prints the result of a single completed transfer, which the displays do not print. A
-// failure is reported as the command's error instead.
+// printResult prints a summary line if exactly one transfer was watched and it completed, because the progress display
+// does not print one. A failure is reported as the command's error instead.
 func (w *watchCommand) printResult(last map[string]*pb.Transfer) {
 	if w.a.Format != cli.Table || w.quiet.Quiet || len(last) != 1 {
 		return

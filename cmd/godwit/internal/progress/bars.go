@@ -20,7 +20,7 @@ const (
 	maxBars = 8
 	// BarInterval is how often progress on a terminal is updated.
 	BarInterval = 200 * time.Millisecond
-	// totalPriority puts the total below all bars.
+	// totalPriority is the sort priority that places the line with the totals below all other bars.
 	totalPriority = 1 << 20
 )
 
@@ -156,7 +156,7 @@ func (s *Bars) rename(b *bar, name string) {
 	}
 }
 
-// end removes a bar from the list. With several transfers, the bar also disappears from the screen.
+// end stops updating a transfer's bar. If there are several transfers, it also removes the bar from the screen.
 func (s *Bars) end(b *bar, t *pb.Transfer) {
 	if t.GetStatus() == pb.Transfer_COMPLETED {
 		b.b.SetTotal(-1, true)
@@ -175,7 +175,8 @@ func (s *Bars) Note(line string) {
 
 // Close implements Display.
 func (s *Bars) Close() {
-	// The echoed ^C may have moved the cursor, but the library expects it at the start of a line.
+	// Return to the start of the line, where the progress bar library expects the cursor. The terminal may have moved
+	// it by echoing ^C.
 	fmt.Fprint(s.w, "\r")
 	s.mu.Lock()
 	for _, b := range s.drawn {

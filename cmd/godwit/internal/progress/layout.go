@@ -37,7 +37,7 @@ func layoutFor(columns int) layout {
 	if columns >= 110 {
 		l.node = nodeWidth
 	}
-	// The last column stays empty, because some terminals wrap a full line.
+	// Leave the last column empty, because some terminals wrap a line that fills the whole width.
 	room := columns - 1 - percentWidth - l.amount - l.pace - l.node
 	l.bar = min(max(room*2/5, minBarWidth), maxBarWidth)
 	l.name = max(room-l.bar, minNameWidth)

@@ -110,8 +110,8 @@ func (l *Lines) showOne(t *pb.Transfer) {
 	l.progress(t, &s.meter)
 }
 
-// isRoutine reports whether a new transfer was just queued or, if there are several, just started. Such a state is
-// printed only if it persists, so that a small file produces one line instead of three.
+// isRoutine reports whether t is a new transfer that was just queued or, if there are several transfers, just started.
+// Such a state is printed only if it persists, so that a small file produces one line of output instead of three.
 func (l *Lines) isRoutine(t *pb.Transfer, now time.Time) bool {
 	isNew := t.GetCreateTime() != nil && now.Sub(t.GetCreateTime().AsTime()) < l.interval
 	begins := t.GetStatus() == pb.Transfer_QUEUED || (t.GetStatus() == pb.Transfer_RUNNING && !l.single)

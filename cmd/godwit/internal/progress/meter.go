@@ -11,10 +11,10 @@ import (
 // weight in this time.
 const smoothing = 4 * time.Second
 
-// minSampleInterval is the minimum time between two samples; over shorter times the rate is noise.
+// minSampleInterval is the minimum time between two samples. Shorter intervals make the rate too noisy.
 const minSampleInterval = 200 * time.Millisecond
 
-// meter computes a rate from samples of a byte position. The zero value is ready to use.
+// meter computes a transfer rate from periodic samples of a byte offset. The zero value is ready to use.
 type meter struct {
 	at       time.Time
 	position int64
@@ -68,7 +68,7 @@ func (m *meter) remaining(total int64) time.Duration {
 	return time.Duration(seconds * float64(time.Second))
 }
 
-// Position returns how many bytes are stored or in flight.
+// Position returns the number of bytes that a transfer has stored or has in flight.
 func Position(t *pb.Transfer) int64 {
 	return max(t.GetProgress().GetBytesDone(), t.GetProgress().GetBytesInFlight())
 }

@@ -41,8 +41,8 @@ func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
 	return strings.Join(words, "  ")
 }
 
-// earlierAttempts returns the number of attempts made before this command. An attempt that just started is attributed
-// to this command.
+// earlierAttempts returns the number of attempts that a transfer made before this command started. If the transfer is
+// running and has no data yet, its current attempt is attributed to this command.
 func earlierAttempts(first *pb.Transfer) int32 {
 	if first.GetStatus() == pb.Transfer_RUNNING && first.GetProgress().GetBytesDone() == 0 {
 		return max(first.GetAttempts()-1, 0)
@@ -54,8 +54,7 @@ func earlierAttempts(first *pb.Transfer) int32 {
 type ListSummary struct {
 	// Verb describes what was done with the files; see [Verb].
 	Verb string
-	// Moved counts the files that this command transferred, Kept the files that were already in
-	// place.
+	// Moved is the number of files that this command transferred, and Kept is the number that were already in place.
 	Moved, Kept, Failed   int
 	MovedBytes, KeptBytes int64
 	// Unfinished counts the files left incomplete by an interruption.

@@ -33,8 +33,9 @@ func NewSync(w io.Writer, now time.Time) *Sync {
 	return &Sync{w: w, width: cli.TerminalWidth(w), last: now}
 }
 
-// observe samples the progress. Byte sampling starts only when the count first changes, because the time before that is
-// spent connecting and listing, and the first increase includes data kept by resumed files.
+// observe records a progress sample for estimating the rate. Byte counts are ignored until they first change, because
+// the time before that is spent connecting and listing, and the first jump includes data that resumed files already
+// had.
 func (s *Sync) observe(p *pb.SyncProgress, now time.Time) {
 	s.first = cmp.Or(s.first, p)
 	if p.GetBytesDone() != s.first.GetBytesDone() {

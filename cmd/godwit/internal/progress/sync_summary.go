@@ -37,8 +37,8 @@ func skipped(c *pb.SyncCounts) string {
 	return total + " (" + cli.JoinParts(causes, cli.CountedIf(int(kept), "kept")) + ")"
 }
 
-// OtherSyncCounts formats the nonzero counts that are not outcomes, preceded by a semicolon. It returns "" if there are
-// none.
+// OtherSyncCounts formats a run's additional nonzero counts, those not covered by [SyncCounts], with a leading
+// semicolon. It returns "" if there are none.
 func OtherSyncCounts(m *pb.Sync) string {
 	c := m.GetCounts()
 	removed := "removed from the source"
@@ -133,7 +133,8 @@ func PrintSync(a *cli.App, m *pb.Sync) error {
 	})
 }
 
-// AwaitsReturn reports whether a long-retry run is waiting for an unreachable source or destination.
+// AwaitsReturn reports whether a sync with a long retry period is waiting for its source or destination to become
+// reachable again.
 func AwaitsReturn(m *pb.Sync) bool {
 	return m.GetAttentionDeadline() != nil
 }

@@ -15,7 +15,8 @@ type tally struct {
 	sum      share
 	// moved counts only the bytes transferred while the display was active.
 	moved int64
-	// forgets discards a transfer's share once it completes. It may be set only if no further updates follow.
+	// forgets saves memory by discarding a transfer's entry in shares once it completes. It must be set only if
+	// completed transfers receive no further updates.
 	forgets bool
 }
 
@@ -23,7 +24,8 @@ type tally struct {
 type share struct {
 	completed, failed int
 	position          int64
-	// sized is 1 if size is known. A finished transfer's size is its final position.
+	// sized is 1 if size is known and 0 otherwise, so that a sum of shares counts the known sizes. For a finished
+	// transfer, size is its final byte offset.
 	sized int
 	size  int64
 }

@@ -76,8 +76,8 @@ func actualSource(t *pb.Transfer) string {
 // Destination formats a transfer's destination file for display.
 func Destination(t *pb.Transfer) string { return cli.ShownPlace(translate.DestinationFile(t)) }
 
-// ResumedAt returns the offset that a transfer resumed from: its progress in the first state, or 0 if it restarted
-// since.
+// ResumedAt returns the offset at which a transfer resumed, given its first and last observed states. It returns 0 if
+// the transfer restarted from the beginning in between.
 func ResumedAt(first, last *pb.Transfer) int64 {
 	if last.GetProgress().GetRestarts() > first.GetProgress().GetRestarts() {
 		return 0
@@ -169,8 +169,8 @@ func pauseText(t *pb.Transfer, reason pb.Transfer_PauseReason) string {
 	return strings.ReplaceAll(strings.ToLower(reason.String()), "_", " ")
 }
 
-// CodeMisleads reports whether the error of a transfer has an HTTP error code although the transfer
-// uses SFTP or FTP, which share these codes.
+// CodeMisleads reports whether an SFTP or FTP transfer failed with an HTTP error code. These protocols reuse the HTTP
+// codes, which could confuse the user.
 func CodeMisleads(t *pb.Transfer) bool {
 	source := place.SchemeOf(t.GetSource().GetUrl())
 	destination := place.SchemeOf(t.GetDestination().GetUrl())

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// waitNotices explains the waits that can outlast a transfer's retries, once for each error code. It is safe for
-// concurrent use.
+// waitNotices tells the user when a transfer is waiting for a condition that the retry limit does not cover, such as a
+// full disk. It produces only one notice per error code. It is safe for concurrent use.
 type waitNotices struct{ shown sync.Map }
 
 // next returns the notice for t, or "" if t is not waiting or the notice was already returned.
@@ -31,7 +31,8 @@ func (w *waitNotices) next(t *pb.Transfer) string {
 	return notice
 }
 
-// waitsBeyondRetries reports whether t is likely to wait long enough to justify a notice. Most one-off failures clear
+// waitsBeyondRetries reports whether t is waiting for disk space, storage or the network, and is likely to wait long
+// enough to justify a notice. A single failure to reach storage or the network does not count, because most clear
 // within a second.
 func waitsBeyondRetries(t *pb.Transfer) bool {
 	publishing := t.GetStatus() == pb.Transfer_RUNNING && Position(t) == Total(t)
@@ -48,7 +49,8 @@ func isFull(t *pb.Transfer) bool { return t.GetError().GetCode() == string(errco
 
 // WaitAdvice returns a hint for resolving a waiting transfer's error.
 func WaitAdvice(t *pb.Transfer) string {
-	// Name the folder, because the user did not choose it for a download to standard output.
+	// Include the folder in the hint. For a download to standard output, the user does not know where the data is
+	// buffered.
 	if file, isLocal := place.FilePath(t.GetDestination().GetUrl()); isLocal && isFull(t) {
 		return "Free up space on the disk of " + cli.Printable(filepath.Dir(file)) + "."
 	}

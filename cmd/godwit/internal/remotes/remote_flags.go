@@ -67,8 +67,8 @@ func (f *remoteFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.caFile, "cacert", "", "also trust the CA certificates in this PEM `file`")
 }
 
-// remote builds a remote from the flags. The name is taken from current, whose URL and user are also used to parse the
-// secret if the flags do not set them.
+// remote builds a remote from the flags, taking its name from current. If the flags do not set a URL or user, those of
+// current are used to parse the secret.
 func (f *remoteFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
 	r = &pb.Remote{
 		Name:       current.GetName(),
@@ -106,7 +106,8 @@ func (f *remoteFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err 
 	return r, err
 }
 
-// changedFields returns the fields that the command line sets. A URL or a secret may include the user.
+// changedFields returns the fields set on the command line. The user field may also be set implicitly, as part of a URL
+// or secret.
 func (f *remoteFlags) changedFields(r *pb.Remote) (fields []string) {
 	f.set.Visit(func(flag *pflag.Flag) {
 		if field := remoteFlagFields[flag.Name]; field != "" {

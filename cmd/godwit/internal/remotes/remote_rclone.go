@@ -113,7 +113,7 @@ type rcloneSection struct {
 	options map[string]string
 	remote  *pb.Remote
 	notes   []string
-	// err is the first reason to skip the section.
+	// err is the first error that caused the section to be skipped.
 	err error
 }
 
@@ -206,8 +206,8 @@ func (s *rcloneSection) skip(format string, args ...any) {
 	}
 }
 
-// refuse marks the section as skipped if it sets any of the given options. They cannot simply be
-// ignored, because godwit would then access something different from what rclone accesses.
+// refuse marks the section as skipped if it sets any of the given options. Ignoring these options is not safe, because
+// godwit would then access different data than rclone does.
 func (s *rcloneSection) refuse(keys ...string) {
 	for _, key := range keys {
 		if value := s.take(key); value != "" && value != "false" {

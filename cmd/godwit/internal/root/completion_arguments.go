@@ -11,7 +11,8 @@ import (
 	"godwit/cmd/godwit/internal/session"
 )
 
-// An argument is identified by the parent of its command and by its placeholder in the usage line.
+// These tables select the shell completion for each positional argument. An argument is identified by the parent
+// command's name and its placeholder in the usage line, as in "transfer ID".
 var (
 	placeArguments = []string{"godwit SRC", "godwit DST", "godwit DEST", "godwit URL", "godwit PLACE", "sync SRC", "sync DST"}
 	nameArguments  = map[string]session.NameKind{
@@ -49,7 +50,8 @@ func (c completer) argument(cmd *cobra.Command, args []string, prefix string) ([
 		names := session.Names(c.app, cmd, kind, prefix)
 		return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(args, name) }), cobra.ShellCompDirectiveNoFileComp
 	case isPlace && strings.Contains(firstSegment, ":") && len(filesWithPrefix(firstSegment)) == 0:
-		// After the colon of a remote or a URL, bash and fish would insert the names of local files.
+		// Disable file completion. Otherwise bash and fish would insert local file names after the colon of a remote or
+		// URL.
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	case isPlace && !hasSlash:
 		return c.place(cmd, args, prefix)
@@ -57,8 +59,9 @@ func (c completer) argument(cmd *cobra.Command, args []string, prefix string) ([
 	return nil, cobra.ShellCompDirectiveDefault
 }
 
-// place completes a location with remote names. Shells fall back to file names only if there are no candidates, so
-// matching files are added explicitly alongside remotes and subcommands.
+// place returns the completions for a source or destination argument, starting with remote names. Shells complete file
+// names only if there are no other candidates, so matching files are added explicitly when a remote or subcommand
+// matches.
 func (c completer) place(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	var places []string
 	for _, name := range session.Names(c.app, cmd, session.RemoteNames, prefix) {

@@ -14,7 +14,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// init reserves the main thread for [subprocess.ReapOrphans], which is possible only during initialization.
+// init locks the main goroutine to the main thread when running as PID 1, as [subprocess.ReapOrphans] requires. This
+// can be done only during initialization.
 func init() {
 	if os.Getpid() == 1 {
 		runtime.LockOSThread()

@@ -24,7 +24,7 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.APIAddr, "api-addr", config.DefaultAPIAddr, "listen for API requests on this `host:port`")
 	fs.StringVar(&c.RemoteAddr, "remote-addr", config.DefaultRemoteAddr, "listen for requests from other nodes on this `host:port`")
 	fs.StringVar(&c.GossipAddr, "gossip-addr", config.DefaultGossipAddr, "listen for gossip on this `host:port`, TCP and UDP")
-	// These two defaults depend on other settings and are filled in later.
+	// The defaults for these two addresses depend on other settings and are filled in later.
 	c.RemoteAddr = ""
 	c.GossipAddr = ""
 	fs.StringVar(&c.Advertise, "advertise", "", "`host` to advertise to other nodes (default: the listen address)")

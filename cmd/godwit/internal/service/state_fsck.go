@@ -82,7 +82,8 @@ func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
 // maxNamedByFormat is the maximum number of records listed per format in text output.
 const maxNamedByFormat = 20
 
-// writeFormats lists the records that block a downgrade, beginning with the newest format.
+// writeFormats prints the records that would prevent a downgrade to an older version, grouped by record format, newest
+// first.
 func writeFormats(w io.Writer, formats map[uint32][]string) {
 	for _, format := range slices.Backward(slices.Sorted(maps.Keys(formats))) {
 		keys := formats[format]

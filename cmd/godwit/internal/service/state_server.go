@@ -26,9 +26,9 @@ func (n *nodeFlags) stateConfig(a *cli.App, cmd *cobra.Command) (config.Config, 
 	return cfg, err
 }
 
-// storeConfig is like stateConfig, but for commands that open an existing state store. These commands never use a
-// service, so it guards against a user with GODWIT_SERVER set mistaking a backup of their own data folder for a backup
-// of the service.
+// storeConfig is like stateConfig, but for commands that open an existing state store directly rather than through a
+// service. A user with GODWIT_SERVER set may expect to back up that service, but would get the local data folder. So if
+// no store was specified, storeConfig checks that the service uses the default store.
 func (n *nodeFlags) storeConfig(a *cli.App, cmd *cobra.Command) (config.Config, error) {
 	cfg, err := n.stateConfig(a, cmd)
 	server, _ := a.Lookup(cli.EnvVariable("server"))

@@ -25,17 +25,19 @@ import (
 type Role int
 
 const (
-	// Looks is for commands that never start a job.
+	// Looks is for commands that only inspect jobs. They never resume a background job.
 	Looks Role = iota
-	// Ends is for commands that may stop a job. They allow the job's --then command to run.
+	// Ends is for commands that may end a job, for example by canceling it. They make sure that the job's --then
+	// command still runs.
 	Ends
-	// Works is for commands that run jobs. They also resume jobs that were interrupted by a crash or a reboot.
+	// Works is the role of commands that run jobs. Such a command also resumes jobs that were interrupted by a crash or
+	// reboot.
 	Works
 	// Resumes is like Works, but also resumes jobs that were stopped by a signal.
 	Resumes
 )
 
-// settleTimeout limits the search for finished background jobs when a command exits.
+// settleTimeout limits the time that an exiting command spends looking for finished background jobs.
 const settleTimeout = 5 * time.Second
 
 // backgroundWork connects a session to its data folder's background jobs.
@@ -53,7 +55,7 @@ type backgroundWork struct {
 	// unfinished reports whether any of the detached jobs is still incomplete.
 	unfinished bool
 
-	// detached is the set of transfers listed in tickets. It is loaded on first use.
+	// detached is the set of IDs of transfers that were sent to the background. It is loaded on first use.
 	detached     map[string]bool
 	readDetached sync.Once
 }
@@ -81,7 +83,8 @@ func (b *backgroundWork) openHandover(ctx context.Context, d *Detach, cfg node.E
 			return cli.Usagef("--then requires the command and current folder to be valid UTF-8")
 		}
 	}
-	// If the output is piped to a program such as head, SIGPIPE could kill this process before it writes the ticket.
+	// Catch SIGPIPE. If the output is piped to a program such as head, the signal could kill this process before it
+	// hands its jobs to the background worker.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	b.handover, err = background.OpenHandover(ctx, background.Request{
 		Launcher:  b.launcher,
@@ -113,14 +116,16 @@ func (b *backgroundWork) folderError(err error) error {
 	return e
 }
 
-// attach connects to the data folder's node. If it starts a background worker, it lets that worker host the node.
+// attach connects to the data folder's node. If attach has to start a background worker, the node runs in the worker
+// rather than in this process.
 func (b *backgroundWork) attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	if b.handover == nil {
 		resumed := b.resume(ctx)
 		cfg.LeaveToBackgroundWorker = func(context.Context) (bool, error) { return resumed.Running(), nil }
 		return node.Attach(ctx, cfg)
 	}
-	// Start this command's background worker first, because it takes over its predecessor's tickets.
+	// Start this command's background worker before resuming other jobs, because it takes over the jobs of the previous
+	// worker.
 	at, err := b.handover.Attach(ctx, cfg)
 	if err == nil {
 		b.resume(ctx)
@@ -163,8 +168,8 @@ func (b *backgroundWork) statusCommand() string {
 	return "godwit status"
 }
 
-// Keep sends a transfer to the background if the command has --detach and no server. The source and destination are
-// taken from want. Keep is not safe for concurrent use.
+// Keep marks a transfer to be continued in the background if the command was run with --detach and without --server.
+// The source and destination are taken from want. Keep is not safe for concurrent use.
 func (s *Session) Keep(id string, status pb.Transfer_Status, want *pb.Transfer) {
 	if b := s.background; b != nil && b.work != nil {
 		b.work.AddTransfer(id, want)
@@ -172,14 +177,15 @@ func (s *Session) Keep(id string, status pb.Transfer_Status, want *pb.Transfer) 
 	}
 }
 
-// KeepNotAsked records, for the --then command, that a completed transfer's source was not checked for changes.
+// KeepNotAsked records that a transfer was already complete and that its source was not checked for changes, so that
+// the --then command can be told.
 func (s *Session) KeepNotAsked(id string) {
 	if b := s.background; b != nil && b.work != nil && b.work.Then != "" {
 		b.work.NotAsked[id] = true
 	}
 }
 
-// KeepSync is like Keep for m's current run.
+// KeepSync is like Keep, but for the current run of the sync m.
 func (s *Session) KeepSync(m *pb.Sync, kind background.RunKind) {
 	if b := s.background; b != nil && b.work != nil {
 		b.work.AddSync(m, kind)
@@ -187,7 +193,8 @@ func (s *Session) KeepSync(m *pb.Sync, kind background.RunKind) {
 	}
 }
 
-// commit writes the ticket for a command with --detach. failed is the command's error so far.
+// commit hands the jobs of a command run with --detach to the background worker by writing a ticket file. failed is the
+// error that the command has encountered so far, if any.
 func (s *Session) commit(ctx context.Context, failed error) error {
 	b := s.background
 	if b == nil || b.work == nil || (!b.unfinished && b.work.Then == "") {
@@ -221,8 +228,8 @@ func (s *Session) commit(ctx context.Context, failed error) error {
 	return nil
 }
 
-// pauseWork pauses jobs whose ticket could not be written. They would otherwise keep running for as long as the
-// background worker has other jobs.
+// pauseWork pauses jobs that could not be handed to the background worker. They would otherwise keep running for as
+// long as the worker has other jobs.
 func (s *Session) pauseWork(ctx context.Context, t *background.Ticket) {
 	s.PauseAll(t.Transfers...)
 	for _, run := range t.Syncs {
@@ -267,8 +274,8 @@ func (s *Session) WasDetached(id string) bool {
 		return false
 	}
 	b.readDetached.Do(func() {
-		// Unreadable tickets are treated as empty. A ticket that is resumed between these two calls is seen by at least
-		// one of them.
+		// Ignore unreadable ticket files. Read the idle tickets first, so that a ticket that becomes active in between
+		// is seen by at least one of the two calls.
 		idle, _ := b.folder.Idle()
 		followed, _ := b.folder.Followed()
 		b.detached = map[string]bool{}
@@ -281,8 +288,8 @@ func (s *Session) WasDetached(id string) bool {
 	return b.detached[id]
 }
 
-// keepPaused records that the user interrupted the given jobs. Otherwise a job that once ran in the background and
-// whose worker died would be resumed at the next login.
+// keepPaused records that the user interrupted the given jobs, so that they stay paused. Otherwise a job whose
+// background worker had died would be resumed at the next login.
 func (s *Session) keepPaused(transfers []string, syncName string) {
 	if s.background == nil {
 		return
@@ -301,8 +308,8 @@ func (s *Session) ResumeBackground(ctx context.Context) Followed {
 	return s.InBackground()
 }
 
-// Settle cleans up idle tickets whose jobs finished without a background worker, for example because the user paused
-// them and then resumed them in the foreground.
+// Settle cleans up after background jobs that finished without a worker, for example because the user paused them and
+// then resumed them in the foreground.
 func (s *Session) Settle(ctx context.Context) {
 	b := s.background
 	if b == nil || b.role == Looks || ctx.Err() != nil {
@@ -322,7 +329,7 @@ func (s *Session) Settle(ctx context.Context) {
 	})
 }
 
-// HasEnded reports whether all of a ticket's jobs are known to be finished or deleted.
+// HasEnded reports whether all jobs listed in a background ticket are known to be finished or deleted.
 func (s *Session) HasEnded(ctx context.Context, t *background.Ticket) bool {
 	for _, id := range slices.Backward(t.Transfers) { // the last transfers usually finish last
 		found, err := s.Get(ctx, id)
@@ -361,8 +368,8 @@ func SyncFailed(m *pb.Sync, isKind func(*pb.Error) bool) bool {
 	return (m.GetStatus() == pb.Sync_FAILED || m.GetStatus() == pb.Sync_INCOMPLETE) && (isKind(m.GetError()) || lostFiles)
 }
 
-// Guests returns the number of other commands that use the node in this process. If the process that hosted the node
-// has exited, it reattaches first.
+// Guests returns the number of other commands that are using the node hosted by this process. If the process that
+// hosted the node has exited, Guests reconnects first.
 func (s *Session) Guests(ctx context.Context) (int, error) {
 	at, err := s.node.current(ctx)
 	if err != nil {

@@ -34,12 +34,12 @@ type embeddedNode struct {
 	mu   sync.Mutex // guards the fields below; held while joining
 	at   attachment
 	left bool
-	// failure is set if the node in this process failed. The node is not restarted, because a new node would either
-	// fail too or not know what the old one did.
+	// failure is set if the node hosted by this process failed. The node is not restarted, because a new one would
+	// either fail in the same way or be unaware of what the old one had done.
 	failure error
 }
 
-// current returns a live attachment, and attaches if necessary.
+// current returns a live connection to the node, connecting if necessary.
 func (m *embeddedNode) current(ctx context.Context) (attachment, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -115,7 +115,7 @@ func (m *embeddedNode) Do(r *http.Request) (*http.Response, error) {
 	return at.HTTPClient().Do(r)
 }
 
-// leave closes the attachment. If the node runs in this process, running transfers are stopped and their state is
+// leave disconnects from the node. If the node runs in this process, running transfers are stopped and their state is
 // saved.
 func (m *embeddedNode) leave(ctx context.Context) error {
 	m.mu.Lock()
@@ -124,7 +124,7 @@ func (m *embeddedNode) leave(ctx context.Context) error {
 	if m.at == nil {
 		return nil
 	}
-	// Otherwise the node would wait for these connections to close.
+	// Close idle connections first, or the node would wait for them during shutdown.
 	m.at.HTTPClient().CloseIdleConnections()
 	return m.at.Close(ctx)
 }

@@ -46,7 +46,8 @@ func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*
 	return s.Resuming(ctx, s.Watch(ctx, ids...))
 }
 
-// Resuming yields the states of a watch, and resumes transfers as WatchAndResume does.
+// Resuming wraps the states from a watch. It passes them through, and resumes any transfer that is paused only because
+// no command is running it.
 func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
 		offered := map[string]obstacle{}
@@ -76,15 +77,16 @@ func (s *Session) resumeUnattended(ctx context.Context, id string) (*pb.Transfer
 	return s.Resume(ctx, id)
 }
 
-// obstacle is a transfer's wait reason together with its owner's epoch.
+// obstacle identifies why a transfer is waiting, so that offerSettings contacts the node only once for each cause. It
+// includes the owner's epoch, so that a new owner is contacted again.
 type obstacle struct {
 	reason string
 	epoch  int64
 }
 
-// offerSettings tells the node that this command is running a waiting transfer, because the transfer may be waiting for
-// a command that has credentials. It does so by calling Start, which has no other effect on a transfer that is already
-// started.
+// offerSettings tells the node that this command is now running a waiting transfer, in case the transfer needs
+// credentials that only this command has. It does so by calling Start, which has no other effect on a transfer that has
+// already started.
 func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map[string]obstacle) {
 	now := obstacle{t.GetWaitReason() + t.GetError().GetCode(), t.GetOwner().GetEpoch()}
 	if now.reason == "" || now == offered[t.GetId()] || t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus()) {
@@ -101,8 +103,9 @@ func (s *Session) PauseAll(ids ...string) { s.pauseAll(ids, s.Hosting()) }
 // PauseNow is like PauseAll, but for a command that does not exit immediately afterward.
 func (s *Session) PauseNow(ids ...string) { s.pauseAll(ids, false) }
 
-// Halt is like PauseNow, but stops the node if only this command uses it. Pausing thousands of transfers one by one
-// would let the others send requests for seconds. The next call starts a node in which the transfers are paused.
+// Halt is like PauseNow, but may stop the whole node if no other command is using it. Pausing thousands of transfers
+// one by one takes seconds, during which the remaining ones keep sending requests. The next API call starts a new node,
+// in which the transfers are paused.
 func (s *Session) Halt(ids ...string) {
 	s.pauseAll(ids, len(ids) > MaxCalls && s.Embedded() && s.node.stopIfAlone())
 }
@@ -146,8 +149,9 @@ func (s *Session) Abandon(ctx context.Context, id string) {
 	_, _ = s.Cancel(ctx, id, "its command ended") // on error, the transfer fails the next time it runs
 }
 
-// PauseInterrupted pauses an interrupted command's sync run if the node is in another process and the run is not a
-// background job. A node in this process needs no pause: it stops with the command, and no other node resumes its runs.
+// PauseInterrupted pauses the sync run of an interrupted command, unless the run is a background job. This is necessary
+// only if the node is hosted by another process. A node in this process stops when the command exits, and no other node
+// resumes its runs.
 func (s *Session) PauseInterrupted(ctx context.Context, name string) {
 	s.keepPaused(nil, name)
 	if !s.Embedded() || s.Hosting() || s.InBackground().Syncs[name] {
@@ -158,8 +162,8 @@ func (s *Session) PauseInterrupted(ctx context.Context, name string) {
 	_, _ = s.PauseSync(ctx, name) // the run may have finished
 }
 
-// Hosting reports whether the node of the data folder runs in this process, so that its transfers
-// stop with it.
+// Hosting reports whether the data folder's node runs in this process, in which case its transfers stop when the
+// process exits.
 func (s *Session) Hosting() bool {
 	return s.Embedded() && s.node.hosting()
 }

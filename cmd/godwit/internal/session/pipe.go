@@ -16,12 +16,13 @@ import (
 	"godwit/transfer/request"
 )
 
-// pipeIdle is how long a command waits for another command's streaming upload while that upload receives no input. The
-// input may come from a script that is itself waiting for this command to exit.
+// pipeIdle is how long an exiting command waits for another command's streaming upload that is receiving no input. The
+// limit avoids a deadlock if the input comes from a script that is itself waiting for this command to exit.
 const pipeIdle = time.Minute
 
-// Pipe returns the URL of a source that consists of the spooled content at start followed by rest. The source can be
-// read once, until ctx is canceled. Pipe requires an embedded session.
+// Pipe lets the node read a stream from this process. It returns a source URL whose content is the spooled data at the
+// URL start, followed by the data from rest. The source can be read only once, and only until ctx is canceled. Pipe
+// requires an embedded session.
 func (s *Session) Pipe(ctx context.Context, start string, rest io.Reader) (string, error) {
 	target := node.AttachedURL + node.PipePath + "?start=" + url.QueryEscape(start)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPut, target, io.NopCloser(rest))

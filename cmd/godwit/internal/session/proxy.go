@@ -27,9 +27,9 @@ func mayBeProxyFailure(e *pb.Error, work *pb.Transfer) bool {
 	return slices.Contains(proxyFailures, errcode.Code(e.GetCode())) || (isRefusal && (isForwarded(work.GetSource()) || isForwarded(work.GetDestination())))
 }
 
-// RenewProxy updates a local transfer with this command's proxy variables if the transfer cannot reach its server. The
-// proxy password may have changed, or the machine may have moved to another network. Other transfers keep their proxy,
-// because this command may run in a shell where the variables are not set.
+// RenewProxy applies this command's proxy environment variables to a local transfer that cannot reach its server, since
+// the proxy password may have changed or the machine may be on a different network. A transfer that is working keeps
+// its proxy, because this command may be running in a shell where the variables are not set.
 func (s *Session) RenewProxy(ctx context.Context, a *cli.App, id string) {
 	t, _ := s.Get(ctx, id) // the caller's next call reports any error
 	if t.GetStatus() == pb.Transfer_CANCELED || !mayBeProxyFailure(cmp.Or(t.GetError(), t.GetAttention()), t) {
@@ -42,8 +42,8 @@ func (s *Session) RenewProxy(ctx context.Context, a *cli.App, id string) {
 	}
 }
 
-// RenewSyncProxy is like RenewProxy, but for a sync. Only a command that resumes the sync may remove its proxy, because
-// cron starts runs without the variables.
+// RenewSyncProxy is like RenewProxy, but for a sync. If no proxy variables are set, the sync's proxy is removed only if
+// resumes is true, because runs started by cron usually lack the variables.
 func (s *Session) RenewSyncProxy(ctx context.Context, a *cli.App, name string, resumes bool) {
 	m, _ := s.Sync(ctx, name) // the caller's next call reports any error
 	variables := &pb.Network{}

@@ -30,7 +30,7 @@ type candidate struct {
 	byName bool
 }
 
-// ResolveTransfers is like [Session.ResolveTransfersFor], but for commands without an action, such as watch.
+// ResolveTransfers is like [Session.ResolveTransfersFor], but for commands that do not modify transfers, such as watch.
 func (s *Session) ResolveTransfers(ctx context.Context, args []string) error {
 	return s.ResolveTransfersFor(ctx, pb.BulkTransfersRequest_ACTION_UNSPECIFIED, args)
 }
@@ -54,7 +54,8 @@ func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, act
 	})
 }
 
-// abbreviates reports whether arg is a short form of the candidate's generated ID that is too long to match by chance.
+// abbreviates reports whether arg is an abbreviation of the candidate's generated ID and is long enough that the match
+// is not a coincidence.
 func (c candidate) abbreviates(arg string) bool {
 	const minPrefix = 6
 	short := cli.ShortID(c.id)
@@ -66,9 +67,9 @@ func (c candidate) abbreviates(arg string) bool {
 	return arg == short || (isFirst && isPrefix && len(arg) >= minPrefix)
 }
 
-// matchesPrefix reports whether arg may abbreviate id. With a service, a prefix of a user-chosen ID that ends at a word
-// boundary does not match, because it is more likely the ID of a deleted transfer, as with "export" and "export-eu", or
-// "job1" and "job10".
+// matchesPrefix reports whether arg can be an abbreviation of id. When using a service, a prefix of a user-chosen ID
+// does not match if it ends at a word boundary, as "export" does in "export-eu" or "job1" in "job10". Such an argument
+// is more likely to be the full ID of a deleted transfer.
 func (s *Session) matchesPrefix(id, arg string) bool {
 	rest, found := strings.CutPrefix(id, arg)
 	if short := cli.ShortID(id); short != id { // a generated ID
@@ -77,8 +78,9 @@ func (s *Session) matchesPrefix(id, arg string) bool {
 	return found && (s.Embedded() || strings.TrimLeft(rest, "-_.0123456789") == rest)
 }
 
-// matchTransfers is like [Session.findTransfers], but does not guess when a script uses a service. The script may pass
-// the ID of a deleted transfer, which could match the file name or ID prefix of someone else's transfer.
+// matchTransfers is like [Session.findTransfers], but does not accept loose matches when a script is using a service.
+// The script might pass the ID of a deleted transfer, which could happen to match the file name or ID prefix of someone
+// else's transfer.
 func (s *Session) matchTransfers(ctx context.Context, action pb.BulkTransfersRequest_Action, arg string) ([]candidate, error) {
 	found, err := s.findTransfers(ctx, action, arg)
 	if err == nil && len(found) == 0 && strings.HasPrefix(arg, "./") {
@@ -117,8 +119,9 @@ func (s *Session) findTransfers(ctx context.Context, action pb.BulkTransfersRequ
 	return s.transferCandidates(ctx, arg, nil, preferred != nil)
 }
 
-// preferredStatuses returns the statuses to try first when matching by file name. A user who pauses big.iso means
-// today's download, not last week's. Removal has no preference, because either may be meant.
+// preferredStatuses returns the statuses to try first when matching by file name. For example, a user who pauses
+// big.iso means the running download, not one that finished last week. There is no preference for removal, because the
+// user could mean either.
 func preferredStatuses(action pb.BulkTransfersRequest_Action) []pb.Transfer_Status {
 	switch action {
 	case pb.BulkTransfersRequest_DELETE:
@@ -164,15 +167,16 @@ func (s *Session) transferCandidates(ctx context.Context, arg string, statuses [
 	if len(short) > 0 {
 		return short, nil
 	}
-	// Do not complete a prefix by adding only a number: a script that removes job1 does not mean job10. The same
-	// applies to the numeric suffix of a repeated upload.
+	// Reject a match if the ID differs from the argument only by a trailing number, since a script that removes job1
+	// does not mean job10. The same applies to the numeric suffix of a repeated upload.
 	if len(found) == 1 && !found[0].byName && strings.Trim(strings.TrimPrefix(found[0].id, arg), "-0123456789") == "" {
 		return nil, nil
 	}
 	return found, nil
 }
 
-// searchText returns the longest part of arg that is never escaped in a URL, or "".
+// searchText returns text with which to search transfer URLs for the file name arg. It is the longest part of arg that
+// URL escaping leaves unchanged, or "" if there is none.
 func searchText(arg string) string {
 	parts := strings.FieldsFunc(arg, func(r rune) bool { return !chars.Only(string(r), "_.-") })
 	return slices.MaxFunc(append(parts, ""), func(a, b string) int { return cmp.Compare(len(a), len(b)) })

@@ -27,7 +27,7 @@ const leaveTimeout = 30 * time.Second
 // PageSize is the number of transfers requested per list call.
 const PageSize = 500
 
-// rejoinTimeout is how long a call is retried after the process hosting the node exits.
+// rejoinTimeout is how long to keep retrying a call after the process hosting the node exits.
 const rejoinTimeout = time.Minute
 
 // Session is an API client connected to either servers or an embedded node.
@@ -40,7 +40,8 @@ type Session struct {
 	background *backgroundWork
 	// stopBy is the exit deadline if the command was interrupted, and zero otherwise.
 	stopBy time.Time
-	// exactIDs is set when using a service without a terminal; see [Session.matchTransfers].
+	// exactIDs disables loose matching of arguments to transfers. It is set when using a service without a terminal;
+	// see [Session.matchTransfers].
 	exactIDs bool
 	// notFoundAdvice explains why a file name or prefix matched no transfer.
 	notFoundAdvice string
@@ -117,7 +118,7 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if why := node.IgnoredSetting(dir); why != "" && t.Role == Works {
 		a.Warn(why)
 	}
-	// The process hosting the node may be killed during a call. This process then takes over the node and retries the
+	// If the process hosting the node is killed during a call, this process starts the node itself and retries the
 	// call.
 	c, err := client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: m, RepeatFor: rejoinTimeout})
 	if err != nil {
@@ -176,7 +177,7 @@ func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 		Netrc:   login.NetrcPath(a),
 		Cookies: t.Cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
-			// Ignore the netrc default entry, which applies only to hosts that the user specified.
+			// Ignore the netrc default entry, which should be used only for hosts that the user named explicitly.
 			return strings.Cut(netrc().Login(host, false), ":")
 		},
 		Waiting: func(why string) { fmt.Fprintln(a.Stderr, "godwit: "+cli.Printable(why)) },

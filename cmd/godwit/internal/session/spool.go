@@ -55,8 +55,9 @@ func (s *Session) spoolBuffered(ctx context.Context, content io.ReaderAt, size i
 	}
 }
 
-// SpoolIsFull reports whether the size bytes that [Session.Spool] has read take up half of the data folder's initially
-// free space, or a third if they are stored twice. It requires an embedded session.
+// SpoolIsFull reports whether spooling should stop after [Session.Spool] has read size bytes. The limit is half of the
+// space that was initially free in the data folder, or a third if the data has to be stored twice. SpoolIsFull requires
+// an embedded session.
 func (s *Session) SpoolIsFull(size int64) bool {
 	if !s.Hosting() {
 		size *= 2

@@ -30,7 +30,7 @@ type Target struct {
 	keysDir   string
 	tokenFile string
 	namespace string
-	// CAFile and CertFile are for connections to the servers.
+	// CAFile and CertFile are the TLS files used to connect to the servers.
 	CAFile   string
 	CertFile string
 	keyFile  string
@@ -155,8 +155,8 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		if request.SupportsCertificate(&pair) != nil {
 			return &tls.Certificate{}, nil
 		}
-		// With TLS 1.3, the server rejects the certificate after the handshake, which often shows up only as a broken
-		// pipe.
+		// Check for an expired certificate here. With TLS 1.3, the server rejects it only after the handshake, which
+		// the client often sees as just a broken pipe.
 		if end := pair.Leaf.NotAfter; time.Now().After(end) {
 			return nil, fmt.Errorf("%s is an expired certificate (valid until %s)", t.CertFile, end.UTC().Format(time.RFC3339))
 		}
@@ -220,7 +220,8 @@ func (t *Target) InNamespace(ctx context.Context, a *cli.App, name string) (*Ses
 	return other.open(ctx, a)
 }
 
-// Leave closes the session if the command failed before calling With.
+// Leave closes the session if one is still open. It cleans up after a command that opened a session but failed before
+// calling With.
 func (t *Target) Leave() {
 	if t.opened != nil {
 		_ = t.opened.leave() // the command is already reporting an error

@@ -63,7 +63,8 @@ func (v Verb[T]) run(a *cli.App) func(context.Context, *Session, []string) error
 	}
 }
 
-// Removal returns a verb that removes an object. gone is the response to print as JSON or YAML.
+// Removal returns the Verb for a command that removes an object by calling do. gone is the response to print for JSON
+// or YAML output.
 func Removal(use, short, example string, gone proto.Message, do func(*Session, context.Context, string) error) Verb[string] {
 	return Verb[string]{
 		Use:     use,

@@ -19,10 +19,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxSeries limits the search for an unused ID suffix, in case the command is being run in an endless loop.
+// maxSeries limits the search for an unused ID among ID-2, ID-3 and so on, in case the command is being run in an
+// endless loop.
 const maxSeries = 1000
 
-// busyRetries is the number of retries when the destination is busy. An interrupted download may try twice to finalize its file.
+// busyRetries is the number of retries when the destination is in use. It is 2 because an interrupted download may make
+// two attempts to finalize its file.
 const busyRetries = 2
 
 // step is the action to take when a transfer with the requested ID already exists.
@@ -118,7 +120,8 @@ type acquirer struct {
 	checkRemote bool
 	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
-	// laterID is a second ID under which an earlier download of the same URL may be stored.
+	// laterID is used to find an earlier download of the same URL that was queued before its file name was known. It is
+	// the ID that such a download would have.
 	laterID string
 	// last caches previous downloads. If it is nil, the server is queried for each destination.
 	last lastDownloads
@@ -129,7 +132,8 @@ type acquirer struct {
 	mustJoin bool
 	// inScript is true if the command runs without a terminal.
 	inScript bool
-	// outage is shared by the files of a list, and is nil for a single file.
+	// outage lets the files of a list fail fast once one of them has found the bucket to be down. It is nil for a
+	// single file.
 	outage *sharedOutage
 }
 
@@ -141,8 +145,8 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	defer cancel()
 	deferJoin(want)
 	if want.GetRetries() > 0 {
-		// A foreground command retries the call instead, because a queued transfer could spend a day waiting on a
-		// mistyped port.
+		// If the bucket is down, let the node queue the transfer only with --detach. A foreground command retries the
+		// call instead, because a queued transfer could wait for a day just because of a mistyped port.
 		want.QueueIfUnavailable = new(q.detached)
 	}
 	found, err := q.choose(ctx, want)
@@ -313,7 +317,8 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 	if err != nil || q.derivedID {
 		return got, false, err
 	}
-	// The server may have given up on hashing a large modified file. Treat the transfer as a match and verify its checksum later.
+	// The server may report that a large file has changed without having hashed it. If the user gave a checksum, treat
+	// the existing transfer as a match for now; the checksum is verified later.
 	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && declaresChecksum(want)
 	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
 		return got, true, nil
@@ -398,7 +403,7 @@ func resultInPlace(ctx context.Context, s *session.Session, t *pb.Transfer) (boo
 		info, err := os.Stat(path)
 		return err == nil && sameSize(info, t, size), nil
 	}
-	// The file cannot be examined directly, so read its last byte.
+	// The file is not on this machine, so check that it exists and has the right size by reading from its last byte.
 	r := s.Read(ctx, t.GetId(), max(size-1, 0))
 	defer r.Close()
 	n, err := io.Copy(io.Discard, io.LimitReader(r, 2))

@@ -64,14 +64,15 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 
 // pauseForRecheck pauses a running download so that --if-newer can check whether the source has changed.
 func (q *acquirer) pauseForRecheck(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
-	// If a download that cannot resume were restarted each time a script runs this command, it might never finish. See
-	// TestIfNewerAsksAgainForUnfinishedWork.
+	// With --detach, leave a download running if it cannot be resumed. A script that runs this command regularly would
+	// restart it each time, and it might never finish. See TestIfNewerAsksAgainForUnfinishedWork.
 	if !q.mayReadOldVersion(t, want) || (q.detached && startsOver(t)) {
 		return t, nil
 	}
 	pause := q.session.PauseUnattended
 	if commit := commitIn(want.GetHeaders()); commit != "" && commit != commitIn(t.GetResponse().GetHeaders()) {
-		// The repository has a new commit. Pause explicitly, so that no other command resumes downloading the old version.
+		// The repository has a new commit. Pause the transfer as a user would, so that no other command resumes
+		// downloading the old version.
 		pause = q.session.Pause
 	}
 	if !startsOver(t) {
@@ -145,7 +146,7 @@ func listDownloads(ctx context.Context, s *session.Session, limit int) (lastDown
 		}
 		n++
 		if n > limit {
-			// With this many downloads, looking up each file is cheaper.
+			// There are too many downloads to cache. It is cheaper to look up each file separately.
 			return nil, nil
 		}
 		found.add(t)
@@ -163,7 +164,7 @@ func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (ac
 	case last == nil, status == pb.Transfer_CANCELED:
 		return acquired{}, nil
 	case status == pb.Transfer_FAILED && overwrites(want) && last.GetProgress().GetBytesDone() == 0:
-		// A previously downloaded file may still be up to date.
+		// The last download failed without writing anything, so a file from an earlier one may still be up to date.
 		if found, err := q.findResult(ctx, last, want); err != nil || found.done {
 			return found, err
 		}
@@ -213,8 +214,9 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	return found, err
 }
 
-// waitAndPause pauses a download that no command is waiting for, after giving it a moment to finish. Any API request resumes a
-// download that was interrupted during its final rename, and one whose data was only in memory then starts over.
+// waitAndPause handles a download that was interrupted during its final rename. Any API request resumes such a
+// download, and it starts over if its data was only in memory. waitAndPause gives it a moment to finish, and then
+// pauses it if no command is running it.
 func (q *acquirer) waitAndPause(ctx context.Context, last *pb.Transfer) {
 	q.awaitPublishing(ctx, last)
 	if session.Unattended(last) {

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// needsOtherDisk is the reason given for canceling a job whose disk was swapped. Left alone, the job's --then command could
-// process files on the wrong disk.
+// needsOtherDisk is the cancellation reason for a job whose disk was swapped. If the job were not canceled, its --then
+// command could process files on the wrong disk.
 
 const needsOtherDisk = "a different disk is now mounted; any partial data remains on the original disk"
 

@@ -39,7 +39,8 @@ func (r *Runner) newQuickCheck() *quickCheck {
 	return &quickCheck{deadline: time.Now().Add(quickCheckTimeout)}
 }
 
-// maySkipCheck reports whether the file can safely be downloaded again, because it has no local changes to overwrite.
+// maySkipCheck reports whether a detached --if-newer download may skip checking a slow source for changes and simply
+// download the file again. This is safe only if the local file has not been modified since the last download.
 func (q *acquirer) maySkipCheck(last, want *pb.Transfer) bool {
 	return q.quickCheck != nil && q.onlyNewer && q.derivedID && isUnmodified(localFile(q.session, want), last)
 }

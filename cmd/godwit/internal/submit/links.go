@@ -12,8 +12,8 @@ import (
 // maxLinks is the maximum number of symlinks that Linux follows when resolving a path.
 const maxLinks = 40
 
-// linksFirst splits transfers into rounds so that local symlinks are moved before their targets. The order is not guaranteed if
-// --detach is used with a server.
+// linksFirst splits the transfers of a move into rounds that run one after another, so that a local symlink is moved
+// before its target disappears. The order is not guaranteed if --detach is used with a server.
 func linksFirst(all []*outcome) [][]*outcome {
 	if !slices.ContainsFunc(all, func(o *outcome) bool { return o.want.Options.GetRemoveSource() }) {
 		return [][]*outcome{all}

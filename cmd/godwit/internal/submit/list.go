@@ -19,7 +19,8 @@ import (
 
 const (
 	chunkSize = 1000 // maximum number of transfers that one API call can create
-	// watchedChunkSize is smaller because each new watch has to load every transfer in the chunk that has already started.
+	// watchedChunkSize is the batch size for transfers that the command watches. It is smaller than chunkSize because
+	// each new watch must load every transfer in the batch that has already started.
 	watchedChunkSize = 256
 )
 
@@ -172,14 +173,16 @@ func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
 	}
 }
 
-// runBeforeLeaving runs transfers and waits for them even if --detach is set, so that symlinks are moved before their targets.
+// runBeforeLeaving runs one round of transfers and waits for it even if --detach is set. This ensures that symlinks
+// have been moved before a later round moves their targets.
 func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome) {
 	l.wait = true
 	l.run(ctx, round)
 	l.wait = false
 }
 
-// revise lets change modify each request that the server rejected, and runs the modified ones again.
+// revise gives requests that the remote server rejected a second chance, for example with newly received cookies. It
+// calls change on each one, and runs it again if change returns true.
 func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer) bool) {
 	l.mayRevise = false
 	// Invalidate the cache of previous downloads.

@@ -62,7 +62,8 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 	}
 }
 
-// outlivesCommand reports whether the transfers run after the command exits, so that an outage now need not fail the command.
+// outlivesCommand reports whether the transfers will run after the command exits, in which case a current outage is no
+// reason for the command to fail.
 func (r *Runner) outlivesCommand() bool { return r.Detached() || r.NoStart }
 
 // chooseCommit returns the repository commit to download files from, or "" if none needs to be pinned.
@@ -72,7 +73,8 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 			_, err := os.Lstat(localFile(s, file.Message()))
 			return err != nil
 		}
-		// Files that are kept from an earlier download determine the commit. If all files exist, there is nothing to download.
+		// If files from an earlier download are being kept, use the same commit for the rest. If all files already
+		// exist, there is nothing to download.
 		commit, err := previousCommit(ctx, s, repository, files)
 		if commit != "" || err != nil || (!r.ContinueFile && !slices.ContainsFunc(files, isMissing)) {
 			return commit, err

@@ -58,7 +58,8 @@ func (r *Runner) openLog() (_ *resultLog, err error) {
 // openFailed creates the --save-failed file, readable only by the user since URLs may contain secrets.
 func (g *resultLog) openFailed(path string) (err error) {
 	g.failedPath = path
-	// The old file may also be the input list, so write a temporary file and rename it later in case of a crash.
+	// The existing file may also be the input list, so write to a temporary file and rename it later. That way a crash
+	// cannot destroy the list.
 	if info, err := os.Lstat(path); err != nil || info.Mode().IsRegular() {
 		path += ".godwit-new"
 	}
@@ -80,7 +81,7 @@ func (g *resultLog) printFailure(o *outcome) {
 	g.printLine(failureLine(o))
 }
 
-// add writes a finished outcome to the report.
+// add writes the result of a finished transfer to the report.
 func (g *resultLog) add(o *outcome) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -25,7 +25,8 @@ type outcome struct {
 // notBegun is the shared, read-only state of all list entries that have not started.
 var notBegun = new(state)
 
-// activate allocates the outcome's state. It must be called before the state is modified.
+// activate gives the outcome its own state in place of the shared, read-only notBegun. It must be called before the
+// state is modified.
 func (o *outcome) activate() {
 	if o.state == notBegun {
 		o.state = new(state)
@@ -64,7 +65,8 @@ func (o *outcome) update(t *pb.Transfer) {
 	o.last = t
 }
 
-// isRoutine reports whether t has not started yet, or completed with no warnings or follow-up actions.
+// isRoutine reports whether there is nothing to report about t, because it has not started yet or it completed without
+// warnings or follow-up actions.
 func isRoutine(t *pb.Transfer) bool {
 	switch t.GetStatus() {
 	case pb.Transfer_IDLE, pb.Transfer_QUEUED:

@@ -18,10 +18,11 @@ import (
 
 const (
 	maxBacklog = 12288 // hard limit on unfinished transfers
-	// A host may use only an eighth of the remaining sharedBacklog, so that a slow host cannot starve the others.
+	// sharedBacklog is the budget of unfinished transfers that is shared among all hosts. Each host may use only an
+	// eighth of what remains of it, so that a slow host cannot starve the others.
 	sharedBacklog  = 8192
 	minHostBacklog = 16 // minimum backlog allowed per host
-	// Partially filled chunks are delayed to limit the number of open watch streams.
+	// Delay the submission of partially filled batches, because each batch needs its own watch stream.
 	paceDelay     = 100 * time.Millisecond
 	delayPerWatch = 10 * time.Millisecond // added for each open stream
 )
@@ -37,7 +38,8 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 	}
 	most := int(memory / config.MemoryPerQueued)
 	fits := most == 0 || len(all) <= most || r.InOrder
-	// A server needs the whole list to finish it on its own, and piped input would be lost if this command were killed.
+	// Create transfers gradually only for a local foreground command. A server needs the whole list to finish it on its
+	// own, and the rest of a piped list would be lost if this command were killed.
 	paced := embedded && !r.Detached() && !r.NoStart && !(r.PipedList && fits) && slices.ContainsFunc(all, (*Request).mayWait)
 	if paced || fits {
 		return paced, nil
@@ -51,8 +53,9 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 		"Split the list into smaller parts. For downloads, this limit applies only with --detach, --no-start or groups.")
 }
 
-// mayWait reports whether the transfer can be created later, which is true only for plain downloads. Groups need all of their
-// members up front, and local copies and moves could keep modifying files after an interrupt.
+// mayWait reports whether creating the transfer can be put off until others have finished, which saves memory in a long
+// list. This is true only for plain downloads. Groups need all of their members up front, and local copies and moves
+// could keep modifying files after an interrupt.
 func (r *Request) mayWait() bool {
 	return r.isDownload() && r.Options.GetGroup() == "" && r.Options.GetCompletionGroup() == ""
 }

@@ -34,7 +34,8 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	}
 	r.reportNotAsked(s, all, list)
 	if ctx.Err() == nil && !r.Detached() {
-		// Successful transfers are no longer in memory, so check the warnings of all destinations.
+		// Dismiss warnings that these downloads have made obsolete. The destinations of successful transfers are no
+		// longer in memory, so check the warnings for all destinations.
 		DismissWarnings(ctx, s, func(string) bool { return true })
 		r.markListSeen(ctx, s, all)
 	}

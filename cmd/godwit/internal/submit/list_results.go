@@ -11,7 +11,8 @@ import (
 // results holds the outcomes of a list. To save memory, outcomes with nothing to report are only counted.
 type results struct {
 	mu sync.Mutex
-	// outcomes holds the result of each list entry, or nil for those that are only counted.
+	// outcomes holds the result of each list entry. It is nil for an entry that has nothing to report and has been
+	// added to counted.
 	outcomes []*outcome
 	counted  progress.ListSummary
 	// first is the first request, or nil. All requests share the same command-line options.

@@ -15,7 +15,8 @@ func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
 	if !done.GetRemoveSource() || numberInSeries(done.GetId(), want.GetId()) == 0 {
 		return false
 	}
-	// Report a move only once. Like mv, running the command again should then fail because the source is gone.
+	// Report a completed move only once. Running the command again should then fail because the source is gone, as it
+	// does with mv.
 	return !q.derivedID || (!q.detached && done.GetAcknowledgeTime() == nil)
 }
 

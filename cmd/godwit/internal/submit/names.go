@@ -196,7 +196,8 @@ func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all [
 			n.Apply()
 			for _, o := range lines {
 				o.want.Notes.Naming = nil
-				// After an interrupt, start none of these entries: one might collide with a file whose name was never looked up.
+				// After an interrupt, do not start any of these entries, because one of them might collide with a file
+				// whose name was never looked up.
 				o.want.Notes.Err = cmp.Or(o.want.Notes.Err, context.Cause(ctx))
 				o.activate()
 				o.err = o.want.Notes.Err

@@ -33,7 +33,8 @@ func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) (bo
 	case otherUser:
 		return false, nil
 	case !q.detached && !wasDetached && last.GetError() != nil:
-		// Ignore the host when comparing, since the user may be correcting a typo while the old download is still retrying.
+		// The old download is failing, and the user may be running the command again to correct a mistyped host name.
+		// Ignore the host when comparing the sources.
 		want = withHostOf(last, want)
 	}
 	return q.hasSameSource(ctx, last, want)
@@ -93,7 +94,8 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 func (q *acquirer) withNameConflictRetry(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (*pb.Transfer, error) {
 	t, err := q.submitWithRetries(ctx, want, call)
 	isListed := want.GetRefusePage()
-	// With --if-newer, the URLs may differ only in a session ID. In a list, though, one entry could overwrite another's file.
+	// Overwrite only with --if-newer, where the old and new URLs may differ just by a session ID. Never do so for a
+	// list, where one entry could overwrite another's file.
 	if client.CodeOf(err) != string(errcode.NameCollision) || !q.onlyNewer || isListed {
 		return t, err
 	}

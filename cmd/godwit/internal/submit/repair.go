@@ -37,7 +37,8 @@ func hasOwnAdvice(reason, message string, urls ...string) bool {
 	if reason == "" {
 		aboutPassword = wantsPassword().MatchString(message) && !strings.Contains(message, "jump host ")
 	}
-	// The hint for a rejected password does not count, because it assumes that the password is correct.
+	// If the password was rejected, disregard any hint in the message. That hint assumes that the password is correct,
+	// so the user still needs to be told how to supply another one.
 	return !aboutPassword && errcode.HasAdvice(errcode.WithoutNames(message, urls...))
 }
 

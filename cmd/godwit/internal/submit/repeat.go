@@ -59,7 +59,7 @@ func (q *acquirer) isOutdated(ctx context.Context, t, want *pb.Transfer) (bool, 
 
 // readsLocalFile reports whether a copy has already started reading its local source file.
 func readsLocalFile(t *pb.Transfer) bool {
-	// A copy that was interrupted after reading the whole file counts too, since it will not read the file again.
+	// Also include a copy that was interrupted after reading the whole file, since it will not read the file again.
 	reads := t.GetStatus() == pb.Transfer_RUNNING || (session.Unattended(t) && hasAllBytes(t))
 	return reads && t.GetResponse() != nil && place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
 }

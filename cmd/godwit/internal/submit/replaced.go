@@ -27,7 +27,8 @@ func isObsoleteFailure(t, next *pb.Transfer) bool {
 	awaited := t.GetCompletionGroup() != "" || t.GetLabels()[request.KeepLabel] != ""
 	code := errcode.Code(t.GetError().GetCode())
 	replaced := writesFile || sendsSameVersion(t, next)
-	// A move that failed late may already have renamed its source, which the user needs to know.
+	// Keep the failure visible if the server may have executed the request or a move may already have renamed its
+	// source, because the user needs to know about that.
 	return t.GetStatus() == pb.Transfer_FAILED && replaced && !awaited && code != errcode.MaybeDuplicate && code != errcode.NotRemoved
 }
 

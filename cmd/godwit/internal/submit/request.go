@@ -121,7 +121,8 @@ func (r *Request) WithURLs(source, destination string, setID func(*pb.Transfer))
 	return &Request{Source: source, name: name, Options: r.Options, details: d}
 }
 
-// SharesDetails reports whether r and other were created by [Request.WithURLs] for the same folder.
+// SharesDetails reports whether r and other share the same options and destination folder, as requests created by
+// [Request.WithURLs] for one folder do.
 func (r *Request) SharesDetails(other *Request) bool { return r.details == other.details }
 
 // isDownload reports whether the request downloads a file from a server without removing the source.

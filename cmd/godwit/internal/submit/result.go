@@ -32,8 +32,8 @@ func TransferResult(t *pb.Transfer) Result {
 	return v
 }
 
-// stillWaiting returns the error for a job that is still being retried in the background. Existing scripts expect the command to
-// fail once the regular retries are used up.
+// stillWaiting returns the error for a job that is still being retried in the background. This is an error because
+// existing scripts expect the command to fail once the regular retries are used up.
 func stillWaiting(cause *pb.Error, stop string) error {
 	e := &cli.Error{
 		Code:    cause.GetCode(),

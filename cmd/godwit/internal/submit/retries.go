@@ -108,9 +108,10 @@ func (o *sharedOutage) record(failed bool) {
 	}
 }
 
-// submitWithRetries invokes call, which creates or replaces want, with the retries of [acquirer.whileUnavailable].
+// submitWithRetries invokes call to create or replace the transfer want, retrying as [acquirer.whileUnavailable] does.
 func (q *acquirer) submitWithRetries(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
-	// Without a field, the error is about the node's own state store.
+	// Treat an error as a bucket outage only if it names a field of the request. Otherwise it is the node's own state
+	// store that is unavailable.
 	isDown := func(e *client.Error) bool { return isBucketDown(e) && e.Field != "" }
 	err = q.whileUnavailable(ctx, want, isDown, func() (err error) {
 		t, err = call()
@@ -123,7 +124,7 @@ func (q *acquirer) submitWithRetries(ctx context.Context, want *pb.Transfer, cal
 	return t, err
 }
 
-// verifyWithRetries is like [verifyResult], but with the retries of [acquirer.whileUnavailable].
+// verifyWithRetries is like [verifyResult], but retries as [acquirer.whileUnavailable] does.
 func (q *acquirer) verifyWithRetries(ctx context.Context, t, want *pb.Transfer) (inPlace bool, err error) {
 	err = q.whileUnavailable(ctx, want, isBucketDown, func() (err error) {
 		inPlace, err = verifyResult(ctx, q.session, t, want)

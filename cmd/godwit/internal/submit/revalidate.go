@@ -80,7 +80,8 @@ func (q *acquirer) shouldCheckSource(last, want *pb.Transfer) bool {
 
 func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }
 
-// checkRecognized returns an error if a download was skipped because its file exists, but the source has changed since.
+// checkRecognized handles a download that the server skipped because the file already exists. It checks that the file
+// is still up to date with the source, and returns a "destination exists" error if it is not.
 func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Transfer) error {
 	if !recognized.GetSkipped() || hasStoredSource(want) || !q.shouldCheckSource(recognized, want) {
 		return nil

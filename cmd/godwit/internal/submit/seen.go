@@ -21,8 +21,8 @@ func MarkSeen(ctx context.Context, a *cli.App, s *session.Session, ended ...*pb.
 	followed := s.InBackground().Transfers
 	var ids []string
 	for _, t := range ended {
-		// A completion task or --then command still needs to see this warning; without it, it would assume that the
-		// file is valid.
+		// Do not dismiss the warning of a transfer that a completion task or --then command will process. Without the
+		// warning, the task or command would assume that the file is valid.
 		isAwaited := t.GetStatus() == pb.Transfer_COMPLETED && (t.GetCompletionGroup() != "" || followed[t.GetId()])
 		if t.GetAttention() != nil && client.Terminal(t.GetStatus()) && !isAwaited {
 			ids = append(ids, t.GetId())
@@ -102,8 +102,8 @@ func isWarningObsolete(ctx context.Context, s *session.Session, flagged *pb.Tran
 			// A later download has replaced the file.
 			return true
 		default:
-			// Do not repeat a warning that the user dismissed for the previous download. A dismissal after this download started does not
-			// count, since it may have been automatic.
+			// The warning is also obsolete if the user dismissed the same warning for the previous download. Only a
+			// dismissal made before this download was created counts, since a later one may have been automatic.
 			seen := other.GetAcknowledgeTime()
 			seenBefore := seen != nil && seen.AsTime().Before(flagged.GetCreateTime().AsTime())
 			isSame := func(warning *pb.Error) bool { return warning.GetCode() == flagged.GetAttention().GetCode() }

@@ -107,8 +107,8 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	return os.Remove(place.NameInStore(want.GetDestination().GetUrl()))
 }
 
-// mayHaveDiscarded reports whether a download to standard output may exceed its window, so that data already read may
-// have been discarded.
+// mayHaveDiscarded reports whether a download to standard output may be larger than its on-disk buffer, in which case
+// data that was already read may have been discarded.
 func mayHaveDiscarded(t *pb.Transfer) bool {
 	size := progress.Total(t)
 	return t.GetWindowSize() > 0 && (size < 0 || size > t.GetWindowSize())

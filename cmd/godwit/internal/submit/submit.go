@@ -49,8 +49,8 @@ type Runner struct {
 	InOrder bool
 	// ReportFile and FailedFile are the paths given by --report and --save-failed, if any.
 	ReportFile, FailedFile string
-	// LaterID, if set, is the ID that an earlier download of the same URL would have if it was created before its file
-	// name was known.
+	// LaterID, if set, is used to find an earlier download of the same URL that was queued before its file name was
+	// known. It is the ID that such a download would have.
 	LaterID string
 	// Revise, if non-nil, is called after all transfers in a list have finished, for each one that failed with
 	// status 400, 401 or 403. If it modifies the request and returns true, the transfer is retried once.
@@ -106,7 +106,8 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	started := time.Now()
 	found, err := q.acquire(ctx, want)
 	if err != nil {
-		// No transfer owns a rejected input, so the user has no command to delete it.
+		// Delete the spooled input of a rejected upload. It belongs to no transfer, so the user would have no way to
+		// delete it.
 		spooled, isLocal := place.FilePath(want.GetSource().GetUrl())
 		if s.Embedded() && want.GetUpload().GetSpooled() && isLocal && client.CodeOf(err) == string(errcode.DestExists) {
 			_ = os.Remove(spooled) // the rejection is the error to report
@@ -210,7 +211,7 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 
 // asSkipped returns a copy of t marked as skipped, so that scripts can tell that it was already complete.
 func asSkipped(t *pb.Transfer) *pb.Transfer {
-	// For a move, "skipped" would mean that the source was left in place.
+	// Do not mark a move as skipped, because that would imply that the source was left in place.
 	if t.GetRemoveSource() {
 		return t
 	}

@@ -199,7 +199,8 @@ func SyncCommand(r *Runner, cmd *cobra.Command, executes bool, start func(*sessi
 	return cmd
 }
 
-// SyncResult adjusts the exit code of a sync command, so that exit code 5 always means that a run needs approval.
+// SyncResult makes sure that a sync command exits with code 5 only if a run needs approval, so that scripts can rely on
+// it. Other errors that would exit with 5 are given a different exit code.
 func SyncResult(err error) error {
 	if err == nil {
 		return nil
@@ -215,7 +216,7 @@ func SyncResult(err error) error {
 type syncFollower struct {
 	*Runner
 	session *session.Session
-	// executes is true if this command runs the sync itself when there is no server, rather than just watching it.
+	// executes is true if, without a server, this command runs the sync itself rather than just watching it.
 	executes bool
 	// rerunCommand is the command to suggest for resuming the sync. It defaults to "sync resume".
 	rerunCommand string
@@ -225,7 +226,8 @@ type syncFollower struct {
 	strict bool
 	// once is true if the sync and its report are deleted after the run completes.
 	once bool
-	// previous is the deleted sync from the previous invocation of the same command, or nil.
+	// previous is the final state of the temporary sync from the last invocation of this command, or nil. That sync has
+	// since been deleted.
 	previous *pb.Sync
 	// onlyFailed is true if the run retries only the files that failed.
 	onlyFailed bool
@@ -289,7 +291,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 
 // acknowledge tells the node that the user has seen the run's failure or warning.
 func (f syncFollower) acknowledge(ctx context.Context, m *pb.Sync) {
-	// These problems either need the user to act or may be hiding another warning, so never dismiss them automatically.
+	// Never dismiss these problems automatically. They persist until the user acts, or may be hiding another warning.
 	lasting := []errcode.Code{errcode.NeedsApproval, errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
 	code := errcode.Code(m.GetAttention().GetCode())
 	if m.GetStatus() == pb.Sync_COMPLETED && f.session.InBackground().Syncs[m.GetName()] {
@@ -357,8 +359,9 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 		case err != nil:
 			return nil, nil, err
 		case f.orphaned(last):
-			// The process that was running the sync has exited, so take over. Resuming it instead would mark the run as delayed, and its
-			// deletions could then require approval. See TestSyncThatOutlivesAnotherCommandHasNotWaited.
+			// The process that was running the sync has exited, so take over the run. Use ContinueSync rather than
+			// ResumeSync, which would mark the run as delayed and could make its deletions require approval. See
+			// TestSyncThatOutlivesAnotherCommandHasNotWaited.
 			if m, err = f.session.ContinueSync(ctx, m.GetName()); err != nil {
 				return nil, nil, err
 			}

@@ -54,7 +54,9 @@ func KeepSyncGoing(
 		if canceled := canceledForOtherDisk(append(earlier, last), run.Run); canceled != nil {
 			return canceled, nil
 		}
-		// Report a later run instead only if it covered all files with the same disk and settings. See TestWorkerReportsItsOwnRun.
+		// This job's result is normally that of its own run. Use a later run's result instead only if the first was not
+		// up to date, and the later run covered all files with the same disk and settings. See
+		// TestWorkerReportsItsOwnRun.
 		dropped := result.GetReason() == syncs.ReasonDropped
 		if result == nil || (!last.GetPartial() && !isUpToDate(result) && !dropped) {
 			f.requireListed(last)

@@ -14,7 +14,8 @@ import (
 // deleteOnReadHintDelay is how long to wait before showing a hint about servers that delete files after they are read.
 const deleteOnReadHintDelay = 5 * time.Second
 
-// deleteOnReadHint tells the user when a sync is slowed down as a precaution against servers that delete files once read.
+// deleteOnReadHint explains to the user why a sync is slow, if the cause is a precaution taken for servers that delete
+// a file once it has been read.
 type deleteOnReadHint struct {
 	// due is the earliest time for the next check.
 	due   time.Time

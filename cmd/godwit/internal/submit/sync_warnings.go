@@ -37,7 +37,8 @@ func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
 			if err != nil {
 				return 0
 			}
-			// A dry run that was replaced by a later one appears as canceled.
+			// Skip dry runs. Also skip canceled runs, because a dry run that was replaced by a later one is reported as
+			// canceled.
 			if before.GetDryRun() || before.GetStatus() == pb.Sync_CANCELED {
 				break
 			}

@@ -16,9 +16,9 @@ import (
 // errGaveUp is wrapped in the error returned when a command stops waiting for a transfer that exceeded its [waitLimit].
 var errGaveUp = errors.New("retries exhausted")
 
-// waitLimit applies --retries to attempts that fail because there is no network, no free space or an unavailable
-// destination. The node does not count these attempts, because it cannot know whether a user is present to fix the
-// problem. A nil *waitLimit means no limit.
+// waitLimit makes the command apply --retries to attempts that fail because the network is down, the disk is full or
+// the destination is unavailable. The node itself does not limit these attempts, because it cannot know whether a user
+// is present to fix the problem. A nil *waitLimit means no limit.
 type waitLimit struct {
 	retries int32
 	// failures counts the failed attempts since the command started or the transfer last made progress.
@@ -26,14 +26,14 @@ type waitLimit struct {
 	// outages is the transfer's outage count at the previous update. position is its highest progress so far, in bytes.
 	outages  int32
 	position int64
-	// startOnly applies the limit only if the bucket is down from the start. storedPart is set once some data was
-	// stored, which shows that it was not.
+	// If startOnly is set, the limit applies only to a bucket that has been down since the transfer began. storedPart
+	// is set once some data has been stored, which shows that the bucket was up.
 	startOnly, storedPart bool
 }
 
-// newWaitLimit returns the limit for transfer t with the options in want, or nil if there is none. All waits are
-// limited only for a script that lowered --retries: users raise that flag to wait longer, and a user at a terminal can
-// fix the problem.
+// newWaitLimit decides whether the command should give up on transfer t after too many failed attempts during an
+// outage. It returns nil if the command should keep waiting. A limit applies to every kind of outage only if a script
+// lowered --retries: a higher value means that the user wants to wait, and a user at a terminal can fix the problem.
 func (q *acquirer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
 	limit := &waitLimit{retries: request.DefaultRetries, outages: t.GetOutages(), position: progress.Position(t)}
 	if want.Retries != nil {
@@ -45,8 +45,8 @@ func (q *acquirer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
 	case q.inScript && limit.retries < request.DefaultRetries:
 		return limit
 	case want.GetUpload().GetSpooled() && t.GetRetryFor().AsDuration() == 0:
-		// If the bucket is down, the node rejects a file upload but still queues standard input, so limit the wait
-		// here.
+		// If the bucket is down, the node rejects an upload from a file but queues an upload from standard input, so
+		// the command has to limit the wait itself.
 		limit.startOnly = true
 		return limit
 	}
@@ -67,8 +67,8 @@ func (w *waitLimit) check(t *pb.Transfer) error {
 	}
 	w.failures += t.GetOutages() - w.outages
 	w.outages = t.GetOutages()
-	// Ignore a small file whose bytes all count as done, because they may still be only in memory. A stream has no
-	// total.
+	// Record whether any data has reached the bucket. Only partial progress proves that, because a small file may count
+	// as fully transferred while it is still in memory. A stream has no total, so any progress counts.
 	done := t.GetProgress().GetBytesDone()
 	w.storedPart = w.storedPart || (done > 0 && done != progress.Total(t))
 	if w.startOnly && (w.storedPart || t.GetError().GetCode() != string(errcode.StoreUnavailable)) {

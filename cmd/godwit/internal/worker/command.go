@@ -73,7 +73,8 @@ func serveRelay(ctx context.Context, a *cli.App, dataDir string) error {
 	return err
 }
 
-// supervise starts workers for all tickets, restarts any that are killed, and waits until no worker has jobs left.
+// supervise starts workers for all background jobs, restarts any worker that is killed, and waits until no worker has
+// jobs left.
 func supervise(ctx context.Context, a *cli.App, folder background.Folder) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -87,7 +88,8 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 		}
 	}()
 	for first := true; ; first = false {
-		// After the first round, skip waiting and stopped tickets, because this command cannot fix the cause.
+		// After the first iteration, skip jobs that were stopped or are waiting for credentials, because restarting
+		// them would not help.
 		resumed, err := folder.Resume(ctx, launcher, func(t *background.Ticket) bool {
 			return (first || t.Owner != background.Waiting) && t.Resumable(ctx, first)
 		})
@@ -101,7 +103,8 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 				return err
 			}
 		}
-		// Count exited workers for one more round, because they may have been killed after Resume returned.
+		// Check for completion before removing exited workers from the list, so that the loop runs once more after the
+		// last one exits. That worker may have been killed after Resume returned, leaving jobs to be resumed.
 		if len(workers)+len(followed) == 0 {
 			return reportRest(ctx, a, folder)
 		}
@@ -112,8 +115,9 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 	}
 }
 
-// reportRest warns if logging out would stop the jobs, and about jobs that could not be resumed. It returns an error
-// unless those jobs are waiting for credentials or belong to another machine.
+// reportRest prints warnings about jobs that could not be resumed, and a warning if logging out would stop background
+// jobs. It returns an error if a job was not resumed for any reason other than missing credentials or belonging to
+// another machine.
 func reportRest(ctx context.Context, a *cli.App, folder background.Folder) (err error) {
 	folder.WarnOfLogout(ctx, a.Warn)
 	idle, _ := folder.Idle() // unreadable tickets were already reported, and a restart would not fix them

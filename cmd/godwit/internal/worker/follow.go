@@ -18,7 +18,7 @@ import (
 // watchSize is the maximum number of transfers per watch stream.
 const watchSize = 5000
 
-// follow runs a ticket's jobs until each one finishes or is paused by the user.
+// follow runs the background jobs listed in a ticket file until each one finishes or is paused by the user.
 func (k *worker) follow(ctx context.Context, t *background.Ticket) (*result, error) {
 	r := &result{runner: k.runner, incomplete: t.Incomplete, syncs: make([]*pb.Sync, len(t.Syncs))}
 	var once sync.Once // notify about waiting only once, not per file or attempt
@@ -58,7 +58,8 @@ func (k *worker) followTransfers(ctx context.Context, t *background.Ticket, wait
 	defer cancel(nil)
 	states := make(chan *pb.Transfer)
 	for ids := range slices.Chunk(t.Transfers, watchSize) {
-		// For a list, the full state of each file is needed only for the --then command's event.
+		// If there are several transfers, request only their brief states, unless the full states are needed for the
+		// event passed to the --then command.
 		req := &pb.WatchTransfersRequest{Ids: ids, Brief: len(t.Transfers) > 1 && t.Then == ""}
 		go func() {
 			if err := k.watch(ctx, req, states); err != nil {

@@ -23,9 +23,10 @@ func (k *worker) enableGroup(ctx context.Context, t *background.Ticket) error {
 	return unlessExpired(err)
 }
 
-// retryGroup creates the group retry recorded in a ticket, if any, and sets the ticket's transfers to the retry's
-// members. Normally the process that wrote the ticket replaces it while holding the same lock, unless that process dies
-// or the node rejects the retry. The ticket is obsolete if it was replaced or the retry was rejected.
+// retryGroup completes an interrupted request to retry a completion group. Normally the process that writes the ticket
+// file also retries the group and then replaces the ticket, under one lock. If that process died or the node rejected
+// the retry, retryGroup repeats the call and sets the ticket's transfers to the members of the new group. obsolete is
+// true if the ticket has been replaced or the retry was rejected.
 func (k *worker) retryGroup(ctx context.Context, t *background.Ticket) (obsolete bool, _ error) {
 	if t.Group == nil || t.Group.Retries == "" || k.BeganThen(t) {
 		return false, nil
@@ -51,9 +52,9 @@ func (k *worker) retryGroup(ctx context.Context, t *background.Ticket) (obsolete
 	return len(t.Transfers) == 0, nil
 }
 
-// groupHasFired reports whether the node has processed the completion of the ticket's group, and stores the group in r.
-// It reports true if there is no group. Until the completion is processed, the node would reject a command that retries
-// the group, and a repeated call may replace the ticket.
+// groupHasFired reports whether the node has noticed that all members of the ticket's completion group have finished,
+// and stores the group in r. It returns true if there is no group. The worker must wait for this, because until then
+// the group cannot be retried and a repeated call may still replace the ticket.
 func (k *worker) groupHasFired(ctx context.Context, t *background.Ticket, r *result) (bool, error) {
 	if t.Group == nil || k.BeganThen(t) {
 		return true, nil

@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// poll is how often a worker checks for new tickets. Their jobs start without waiting for the poll.
+	// poll is how often a worker checks for newly submitted background jobs. The jobs themselves start immediately,
+	// without waiting for the next poll.
 	poll = 200 * time.Millisecond
 	// linger is how long an idle worker keeps running, so that consecutive commands in a script can share it.
 	linger = time.Second
@@ -32,7 +33,7 @@ const (
 	maxFollowed = 1000
 )
 
-// worker runs the jobs in the tickets owned by this process.
+// worker runs the background jobs that are assigned to this process.
 type worker struct {
 	*background.Worker
 	app     *cli.App
@@ -71,8 +72,8 @@ func keep(ctx context.Context, a *cli.App, target *session.Target, folder backgr
 		k.session = s
 		err := k.run(ctx)
 		if ctx.Err() != nil {
-			// Park the tickets before the node stops. Otherwise a command that is watching their jobs would wait for
-			// this worker.
+			// Mark the jobs as stopped before the node shuts down. Otherwise a command that is watching them would keep
+			// waiting for this worker.
 			return stop()
 		}
 		return err
@@ -120,8 +121,8 @@ func (k *worker) run(ctx context.Context) error {
 	}
 }
 
-// resumeQueues resumes the members of ordered queues left by an earlier worker. This must happen first, because tickets
-// are processed in no particular order.
+// resumeQueues resumes, in order, the queued transfers that an earlier worker left behind. It must run before the
+// ticket files are processed, because those are handled in no particular order.
 func (k *worker) resumeQueues(ctx context.Context) {
 	names, _ := k.Tickets() // followNew reports the error
 	if slices.ContainsFunc(names, k.Inherited) {
@@ -131,8 +132,8 @@ func (k *worker) resumeQueues(ctx context.Context) {
 	}
 }
 
-// delivers reports whether any task has yet to finish its first attempt. A completion group's task belongs to no
-// ticket, and would otherwise be interrupted when the node stops.
+// delivers reports whether any task, such as a webhook, has yet to finish its first attempt. The worker must keep the
+// node running until then. No ticket file tracks a completion group's task, so this needs a separate check.
 func (k *worker) delivers(ctx context.Context) bool {
 	for task, err := range k.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
 		if err == nil && task.GetError() == nil {
@@ -182,7 +183,8 @@ func (k *worker) collect(ctx context.Context) {
 	k.session.Settle(ctx) // a parked ticket may list the same jobs
 }
 
-// attend processes one ticket until it is removed or parked. After an error, the ticket is kept and retried later.
+// attend runs the background jobs in the named ticket file until the file is removed or set aside for later. After an
+// error, it waits for retryDelay and leaves the file in place to be retried.
 func (k *worker) attend(ctx context.Context, name background.Name) {
 	t, err := k.Read(name)
 	switch {
@@ -225,7 +227,8 @@ func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 	case r.paused():
 		return k.Park(t, background.Paused, "")
 	}
-	// The SSH agent may have exited with its login session, or a profile's credentials may have expired.
+	// Jobs may have been denied access because the SSH agent exited with its login session or a profile's credentials
+	// expired. In that case, wait for new credentials.
 	if transfers, syncs := r.failedWith(t, session.IsDenial); len(transfers)+len(syncs) > 0 {
 		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil {
 			t.Denied = true

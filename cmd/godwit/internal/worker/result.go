@@ -38,8 +38,8 @@ func (r *result) paused() bool {
 		slices.ContainsFunc(r.syncs, func(m *pb.Sync) bool { return m.GetStatus() == pb.Sync_PAUSED && m.GetPaused() })
 }
 
-// mayHaveWritten reports whether any transfer has the given destination, or has a brief state that omits its
-// destination.
+// mayHaveWritten reports whether any of the transfers may have written to destination. A transfer whose destination is
+// unknown, because only its brief state was fetched, counts as a match.
 func (r *result) mayHaveWritten(destination string) bool {
 	return slices.ContainsFunc(r.transfers, func(t *pb.Transfer) bool {
 		return t.GetDestination() == nil || t.GetDestination().GetUrl() == destination
@@ -140,7 +140,8 @@ func (r *result) members() *pb.CompletionMembers {
 	return members
 }
 
-// event returns the event that a completion group's task would receive if the jobs were the group's members.
+// event encodes the results of the jobs as a completion event, in the same format that a completion group's task
+// receives.
 func (r *result) event(id string, now time.Time) ([]byte, error) {
 	data, err := json.Marshal(map[string]any{
 		"id":        id,
