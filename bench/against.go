@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// compareRelease benchmarks this build against an earlier one and writes a single table for all rows.
+// compareRelease benchmarks this build against an earlier one and writes the results as a single table.
 func compareRelease(ctx context.Context, o options, s *stage, selected []row, w io.Writer) error {
 	earlier := maps.Clone(s.programs)
 	var err error

@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend/azure/azuretest"
 )
 
-// cloudFolder is the bucket and the prefix that rows use in an emulator.
+// cloudFolder is the bucket and key prefix that benchmarks use in an object store emulator.
 const cloudFolder = "bench/files/"
 
 // cloudRows returns the benchmarks that copy to and from object store emulators.
@@ -19,8 +19,8 @@ func cloudRows() []row {
 	)
 }
 
-// emulator starts a server that does not store its files in a local folder. The returned site must set url, rclone,
-// env, flags and accessLog.
+// emulator starts an object store emulator, whose files are not available in a local folder. It must set the url,
+// rclone, env, flags and accessLog fields of the returned site.
 type emulator func(ctx context.Context, s *stage) (*site, error)
 
 func azurite(ctx context.Context, s *stage) (*site, error) {

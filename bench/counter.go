@@ -14,7 +14,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// Content generations that the origin serves in the kill scenario, before and after the file changes.
+// Versions of the content that the test server serves in the kill benchmark, before and after the file changes.
 const (
 	before = 1
 	after  = 2
@@ -34,7 +34,7 @@ type counter struct {
 	addr   string
 	limit  *rate.Limiter
 	size   int64
-	// delay is the time before each response. If it is set, the rate applies to each connection.
+	// delay is the latency added to each response. If it is nonzero, each connection is rate-limited separately.
 	delay time.Duration
 
 	mu      sync.Mutex // guards all below

@@ -6,7 +6,8 @@ import (
 	"io"
 )
 
-// longRows is the timeout multiplier for rows that report figures, because they run many commands.
+// longRows multiplies the timeout for long benchmarks. These are the ones that report custom measurements, which run
+// many commands.
 const longRows = 12
 
 // figure is a named measurement from a benchmark. Its target applies only at full scale.
@@ -15,7 +16,8 @@ type figure struct {
 	value float64
 	// least and most bound the target range. most is 0 if there is no target.
 	least, most float64
-	// binding marks a documented target that does not depend on the machine. Missing it fails the benchmark.
+	// binding makes the target mandatory: the benchmark fails if it is missed. It is set for targets that are
+	// documented and do not depend on the machine.
 	binding bool
 }
 

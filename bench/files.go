@@ -101,8 +101,8 @@ func goSource(name string) fileSet {
 	}
 }
 
-// copyTree copies the files below a folder. A scale below 1 selects the first files, so that the
-// number of folders shrinks too.
+// copyTree recursively copies a folder. If scale is less than 1, it copies only that fraction of the files, taken from
+// the start of the list so that the number of folders shrinks too.
 func copyTree(from, to string, scale float64) error {
 	all, err := readTree(from)
 	if err != nil {

@@ -23,7 +23,7 @@ MaxSessions 256
 Subsystem sftp internal-sftp
 `
 
-// sftpDistant serves this machine's file system to the current user with OpenSSH, behind a relay.
+// sftpDistant uses OpenSSH to serve this machine's file system to the current user, behind a proxy that adds latency.
 func sftpDistant(ctx context.Context, s *stage, folder string) (*site, error) {
 	if err := s.programs.require("sshd"); err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func sftpDistant(ctx context.Context, s *stage, folder string) (*site, error) {
 	return sshServer{addr: addr, key: key, hostKey: hostKey, path: folder}.distantSite(ctx, s, folder)
 }
 
-// rcloneDistant serves a folder with rclone's SFTP server, behind a relay.
+// rcloneDistant serves a folder with rclone's SFTP server, behind a proxy that adds latency.
 func rcloneDistant(ctx context.Context, s *stage, folder string) (*site, error) {
 	if err := s.programs.require("rclone"); err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ type sshServer struct {
 	path string
 }
 
-// distantSite puts the server behind a relay.
+// distantSite puts the server behind a proxy that adds latency.
 func (server sshServer) distantSite(ctx context.Context, s *stage, folder string) (*site, error) {
 	us, err := user.Current()
 	if err != nil {
@@ -121,7 +121,8 @@ func (server sshServer) distantSite(ctx context.Context, s *stage, folder string
 	}, nil
 }
 
-// introduce writes a known_hosts file containing one public key and returns the key's fingerprint.
+// introduce makes SSH clients trust a test server by writing its public key to a known_hosts file. It returns the key's
+// fingerprint.
 func introduce(ctx context.Context, publicKey, knownHosts, host string) (string, error) {
 	key, err := os.ReadFile(publicKey)
 	if err != nil {
@@ -220,8 +221,8 @@ DocumentRoot %[3]q
 </Directory>
 `
 
-// webdavDistant serves a folder with Apache's mod_dav, behind a relay. Apache does not serve as
-// root, so other users must be able to reach the work folder.
+// webdavDistant serves a folder with Apache's mod_dav, behind a proxy that adds latency. Apache drops root privileges,
+// so the work folder must be accessible to other users.
 func webdavDistant(ctx context.Context, s *stage, folder string) (*site, error) {
 	own := s.path("apache2")
 	if err := errors.Join(makeEmpty(own), os.Chmod(own, 0o777), os.Chmod(folder, 0o777)); err != nil {

@@ -13,11 +13,11 @@ type gauge struct {
 	title string
 	// read returns the count since the server started.
 	read func(work workload) (int64, error)
-	// cell formats the count of one run.
+	// cell formats the count from a single run as a table cell.
 	cell func(count int64, source tree) string
 }
 
-// unusedBytes measures how much a distant source sent in excess of the files' size.
+// unusedBytes measures how much data a high-latency source sent beyond the total size of the files.
 var unusedBytes = gauge{
 	title: "sent but unused, %",
 	read:  func(work workload) (int64, error) { return work.from.relay.sent.Load(), nil },

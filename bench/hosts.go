@@ -16,7 +16,7 @@ const (
 	filesPerHost = 20
 	// Of every hostCycle hosts, one never responds and one resets each connection.
 	hostCycle = 33
-	// goneEvery makes every nth URL in the list return 404.
+	// One in every goneEvery URLs in the list returns 404.
 	goneEvery = 20
 )
 
@@ -109,8 +109,9 @@ func serveDistant(server *http.Server, folder string, rtt time.Duration) {
 	})
 }
 
-// arrivals returns a local destination for a list that includes dead URLs. The tool is killed once all available files
-// are downloaded, so it may leave temporary files behind.
+// arrivals returns a local destination that ends the measurement as soon as all files have arrived. It is for URL lists
+// with dead links, which a tool might keep retrying. The tool is killed at that point, so leftover temporary files are
+// ignored.
 func arrivals(_ context.Context, _ *stage, folder string) (*site, error) {
 	s := localSite(folder)
 	s.verify = func(_ context.Context, source tree) error { return source.checkContent(folder) }

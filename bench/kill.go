@@ -13,7 +13,8 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// killTools returns tools that resume an interrupted download, each as its manual describes.
+// killTools returns the tools for the benchmark that kills a download and restarts it. Each is invoked as its manual
+// recommends for resuming.
 func killTools() []tool {
 	return []tool{
 		godwitGet,
@@ -44,7 +45,8 @@ type revival struct {
 	outcome string
 }
 
-// compareKills writes one table with two cases: the file is unchanged, or it changes at the kill.
+// compareKills measures how each tool resumes a download after being killed, both when the file is unchanged and when
+// it changes before the restart. It writes the results as a table.
 func compareKills(ctx context.Context, o options, s *stage, w io.Writer) error {
 	origin, err := startCounter(ctx, o.killSize*mib, o.killRate*mib)
 	if err != nil {
@@ -76,8 +78,8 @@ func compareKills(ctx context.Context, o options, s *stage, w io.Writer) error {
 	return nil
 }
 
-// reviveAll runs all rounds of one tool. A round that could not be executed is reported as an
-// outcome too.
+// reviveAll runs the kill-and-restart benchmark for one tool and returns the outcome of each round. If a round cannot
+// be run, its outcome is the error.
 func reviveAll(ctx context.Context, o options, s *stage, origin *counter, t tool, change bool) []revival {
 	var all []revival
 	for round := range o.rounds {
@@ -91,7 +93,7 @@ func reviveAll(ctx context.Context, o options, s *stage, origin *counter, t tool
 	return all
 }
 
-// revive starts a tool, kills it once the origin has served half of the file, and runs it again.
+// revive starts a download tool, kills it once the server has sent half of the file, and then runs it again.
 func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, change bool) (revival, error) {
 	work := workload{
 		from:  webSite("", "http://"+origin.addr+"/"),
@@ -124,7 +126,7 @@ func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, c
 	return r, err
 }
 
-// killAt starts a command and kills it and its children when the channel half is closed.
+// killAt starts a command and kills it, along with its children, as soon as the given channel is closed.
 func killAt(ctx context.Context, c command, half <-chan struct{}) error {
 	var output tail
 	cmd := c.prepare(ctx, &output)
@@ -143,7 +145,7 @@ func killAt(ctx context.Context, c command, half <-chan struct{}) error {
 	return err
 }
 
-// judge describes the second process's exit status and output file.
+// judge summarizes the exit status and output file of a download that was restarted after being killed.
 func judge(exit error, path string, want uint64, size int64) (string, error) {
 	end := "exit 0"
 	if exit != nil {
@@ -161,7 +163,7 @@ func judge(exit error, path string, want uint64, size int64) (string, error) {
 	return end + ", file " + result, err
 }
 
-// compare describes how a downloaded file compares with the expected generation, want.
+// compare describes how a downloaded file differs from the expected version of the content.
 func compare(f io.Reader, want uint64, size int64) (string, error) {
 	right := 0
 	other := 0
@@ -202,7 +204,7 @@ func medianOf(rs []revival, quantity func(revival) int64) int64 {
 	return median(values, func(a, b int64) int64 { return a + (b-a)/2 })
 }
 
-// outcomes summarizes how often each outcome occurred.
+// outcomes returns a summary of how often each outcome occurred.
 func outcomes(rs []revival) string {
 	times := map[string]int{}
 	var order []string

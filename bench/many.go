@@ -32,7 +32,7 @@ type cluster struct {
 	prefixes [manyNodes][]string
 }
 
-// newCluster returns a cluster without starting it.
+// newCluster returns a cluster that has not been started yet.
 func newCluster(s *stage, store string) (c *cluster, err error) {
 	c = &cluster{stage: s, store: store}
 	for i := range c.addresses {
@@ -45,8 +45,8 @@ func newCluster(s *stage, store string) (c *cluster, err error) {
 	return c, os.WriteFile(s.path("key"), []byte(strings.Repeat("0f", 32)), 0o600)
 }
 
-// measureMany reports the cost of very many queued transfers in a cluster: creating them, keeping
-// them, taking them over from a dead node, and starting up with them.
+// measureMany measures the cost of a very large number of queued transfers in a cluster. It covers creating them,
+// holding them, failing them over from a dead node, and loading them at startup.
 func measureMany(ctx context.Context, o options, s *stage, w io.Writer) error {
 	c, err := newCluster(s, "dir://"+s.path("state"))
 	if err != nil {
@@ -99,7 +99,7 @@ func (c *cluster) start(ctx context.Context) error {
 	return nil
 }
 
-// create creates transfers on the first node that are scheduled to start tomorrow.
+// create uses the first node to create transfers that are scheduled to start tomorrow.
 func (c *cluster) create(ctx context.Context, transfers int) error {
 	for n := 0; n < transfers; n += manyList {
 		var list bytes.Buffer
@@ -183,7 +183,7 @@ func (c *cluster) cpu() (used [manyNodes]float64) {
 	return used
 }
 
-// cpuSince returns the CPU time in seconds that the running nodes have used since an earlier call of cpu.
+// cpuSince returns the CPU time, in seconds, used by the running nodes since an earlier call to cpu.
 func (c *cluster) cpuSince(nodes [manyNodes]*server, before [manyNodes]float64) (total float64) {
 	for i, used := range c.cpu() {
 		if c.nodes[i] == nodes[i] {

@@ -22,9 +22,9 @@ type sample struct {
 	cpu time.Duration
 	// rss is the peak resident memory of the largest of these processes, in bytes.
 	rss int64
-	// counted is the value of the row's gauge for this run.
+	// counted is the value of the benchmark's server-side counter for this run.
 	counted int64
-	// figures, if the row reports any, is used instead of all other fields.
+	// figures holds the benchmark's custom metrics, if any. If it is set, the other fields are unused.
 	figures []figure
 }
 

@@ -61,7 +61,7 @@ func webCapped(ctx context.Context, s *stage, folder string) (*site, error) {
 	return webSite(folder, "http://"+addr+"/"), err
 }
 
-// webDistant serves a folder behind a relay.
+// webDistant serves a folder over HTTP, behind a proxy that adds latency.
 func webDistant(ctx context.Context, s *stage, folder string) (*site, error) {
 	addr, err := startNginx(ctx, s, folder, "")
 	if err != nil {

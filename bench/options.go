@@ -15,14 +15,14 @@ import (
 type options struct {
 	// scenario is "speed", "kill", "read", "many", "week" or "scale-out".
 	scenario string
-	// rows and tools select the rows and tools to run; an empty list selects all. A tool is
-	// selected by a substring of its name.
+	// rows and tools select the benchmarks and tools to run; an empty list selects all. Tool names are matched by
+	// substring.
 	rows, tools []string
 	// rounds is the number of times each command is measured.
 	rounds int
 	// warmup adds an unmeasured run before each measurement.
 	warmup bool
-	// scale multiplies the sizes of the speed scenario.
+	// scale is a multiplier for the workload sizes in the "speed" scenario.
 	scale float64
 	// dir is where the work folder is created; keep preserves the folder after the run.
 	dir  string
@@ -31,11 +31,11 @@ type options struct {
 	rtt time.Duration
 	// timeout limits the duration of each command.
 	timeout time.Duration
-	// killSize (MiB) and killRate (MiB per second) configure the origin of the kill scenario.
+	// killSize is the file size in MiB and killRate is the server's rate in MiB per second for the "kill" scenario.
 	killSize, killRate int64
 	// godwit is a binary to measure instead of building one.
 	godwit string
-	// against is a git revision or binary to compare with instead of the other tools.
+	// against is a git revision or binary of godwit to compare against. If it is set, the other tools are not run.
 	against string
 	// flush writes all dirty pages of the machine to disk.
 	flush func()
@@ -43,7 +43,7 @@ type options struct {
 	transfers int
 	// database is the state store URL for the "week" scenario, or "" for a temporary database.
 	database string
-	// serveDiscard runs this process as the discarding S3 server.
+	// serveDiscard runs this process as an S3 server that discards all uploaded data.
 	serveDiscard bool
 	// callAPI, if positive, runs this process as an API client that creates this many transfers per call.
 	callAPI int

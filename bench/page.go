@@ -19,7 +19,7 @@ const (
 	// pageTransfers and pageSyncs are the numbers of transfers and syncs on the node under test, at scale 1.
 	pageTransfers = 100_000
 	pageSyncs     = 200
-	// pageLines is the number of table rows on the first screen: half transfers, half syncs.
+	// pageLines is the number of table rows that the web UI initially shows. Half are transfers and half are syncs.
 	pageLines = 20
 	// transfersPerCall is the number of transfers created per API call.
 	transfersPerCall = 1000
@@ -78,7 +78,8 @@ func measurePage(ctx context.Context, p programs, work workload, scale float64) 
 	return took, nil
 }
 
-// createIdleWork creates unstarted downloads, and syncs that are scheduled only for February 29.
+// createIdleWork creates jobs that will not run: downloads that are never started, and syncs scheduled only for
+// February 29.
 func createIdleWork(ctx context.Context, server string, work workload, scale float64) error {
 	c, err := client.New(client.Config{Servers: []string{server}})
 	if err != nil {

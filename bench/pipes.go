@@ -47,7 +47,8 @@ func piped(name, program, script string, args func(workload) []string) tool {
 	}}
 }
 
-// compared returns a destination that verifies nothing, for tools that compare their own output with the source.
+// compared returns a destination whose contents the benchmark does not verify, because the tool's command already
+// compares its output with the source.
 func compared(context.Context, *stage, string) (*site, error) {
 	return &site{verify: func(context.Context, tree) error { return nil }}, nil
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// The origin in the read scenario has high latency and a low per-connection rate.
+// The server in the "read" scenario has high latency and a low per-connection rate limit.
 const (
 	readDelay = 50 * time.Millisecond
 	readRate  = 8 * mib
@@ -82,7 +82,7 @@ func compareReads(ctx context.Context, o options, s *stage, w io.Writer) error {
 	return nil
 }
 
-// reading is a godwit server that downloads from the origin.
+// reading is a godwit server whose downloads are read while they are in progress.
 type reading struct {
 	*server
 	origin             *counter
@@ -126,9 +126,8 @@ func (r *reading) begin(ctx context.Context, id string) error {
 	return r.run(ctx, "get", r.source, "file://"+r.files+"/"+id, "--id", id, "--random-access", "--detach")
 }
 
-// download measures the time of a whole download. If times is not nil, it also reads from the
-// download once per second. twice is the number of bytes that the origin served in excess of the
-// content size.
+// download times a complete download. If times is not nil, it also makes one random read per second from the download
+// while it runs. twice is the number of bytes that the server sent more than once.
 func (r *reading) download(ctx context.Context, id string, times *seekTimes) (took time.Duration, twice int64, err error) {
 	r.origin.reset(r.size)
 	began := time.Now()
@@ -154,7 +153,8 @@ func (r *reading) download(ctx context.Context, id string, times *seekTimes) (to
 	}
 }
 
-// seekMissing makes random reads from downloads that just started.
+// seekMissing measures reads of data that has not been downloaded yet, by reading at random offsets from downloads that
+// have just started.
 func (r *reading) seekMissing(ctx context.Context, times *seekTimes) error {
 	for i := 0; len(times.first) < seeks; i++ {
 		id := fmt.Sprint("missing-", i)
@@ -201,8 +201,8 @@ func seekRclone(ctx context.Context, s *stage, r *reading, times *seekTimes) err
 	return r.seekThrough(ctx, url, seeks, times)
 }
 
-// seekThrough makes n random reads. A read that returns sooner than the origin could respond found
-// data that was already fetched, and is not counted.
+// seekThrough makes n random reads. Reads that return faster than the server's latency must have hit cached data, and
+// are not counted.
 func (r *reading) seekThrough(ctx context.Context, url string, n int, times *seekTimes) error {
 	for range n {
 		var once seekTimes

@@ -31,9 +31,9 @@ type relay struct {
 	conns    sync.WaitGroup
 	ctx      context.Context
 	cancel   context.CancelFunc
-	// sent counts the bytes sent, whether or not the receiver read them.
+	// sent is the number of bytes sent, whether or not the receiver read them.
 	sent atomic.Int64
-	// accepted counts the accepted connections.
+	// accepted is the number of connections accepted.
 	accepted atomic.Int64
 }
 
@@ -98,9 +98,8 @@ type packet struct {
 	due  time.Time
 }
 
-// room returns how many bytes may be in transit. The window grows with the number of bytes
-// delivered so far. Only half of the window holds data; the other half stands for the returning
-// acknowledgements, which are not modelled individually.
+// room returns how many bytes may be in transit, given the number delivered so far. This is half of the TCP window,
+// because the other half accounts for acknowledgments on their way back, which are not modeled.
 func room(delivered int64) int64 { return min(firstWindow+delivered, fullWindow) / 2 }
 
 // oneWay copies from src to dst with a delay of half a round trip.

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// report writes a row's table, fastest first, and the errors below it.
+// report writes a benchmark's results as a table, fastest first, followed by any errors.
 func (r row) report(w io.Writer, source tree, entrants []*entrant) {
 	if len(entrants) == 0 {
 		return
@@ -59,7 +59,7 @@ func (r row) cells(source tree, e *entrant) []string {
 	return cells
 }
 
-// seconds formats a duration with three decimals below a second, and otherwise with two.
+// seconds formats a duration in seconds, with three decimal places if it is under a second and two otherwise.
 func seconds(d time.Duration) string {
 	if d < time.Second {
 		return fmt.Sprintf("%.3f", d.Seconds())

@@ -14,9 +14,10 @@ type row struct {
 	tools []tool
 	// gauge is an optional counter, reported in an additional column.
 	gauge *gauge
-	// unchanged measures a second run, which starts with the first run's destination and state.
+	// unchanged makes the benchmark measure a repeated run, which reuses the first run's destination and state and so
+	// has nothing to copy.
 	unchanged bool
-	// onRequest skips the row unless the -row flag names it.
+	// onRequest skips the benchmark unless it is selected with the -row flag.
 	onRequest bool
 	// direct, if not nil, replaces the tool's command in a benchmark that copies no files.
 	direct func(ctx context.Context, p programs, work workload, scale float64) (sample, error)
@@ -202,8 +203,8 @@ func batchRows() []row {
 	}
 }
 
-// treeRows returns the benchmarks that sync a folder. Where godwit flushes files to disk, the other tools are followed
-// by sync(1).
+// treeRows returns the benchmarks that sync a folder. In benchmarks where godwit flushes files to disk, sync(1) is run
+// after each of the other tools.
 func treeRows() []row {
 	return []row{
 		{

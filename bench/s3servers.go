@@ -39,7 +39,7 @@ func s3Site(folder, addr string) *site {
 	}
 }
 
-// s3Discard re-executes this program as the discarding S3 server.
+// s3Discard re-executes this program as an S3 server that discards uploaded data.
 func s3Discard(ctx context.Context, s *stage, _ string) (*site, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -111,7 +111,7 @@ func versityCopy(ctx context.Context, s *stage, folder string) (*site, error) {
 	return bucket, nil
 }
 
-// distantBucket puts a relay in front of an S3 server.
+// distantBucket puts an S3 server behind a proxy that adds latency.
 func distantBucket(open opener) opener {
 	return func(ctx context.Context, s *stage, folder string) (*site, error) {
 		near, err := open(ctx, s, folder)
@@ -150,7 +150,7 @@ func checkDiscarded(ctx context.Context, url string, source tree) error {
 	return nil
 }
 
-// ask sends one unsigned request and returns the response header.
+// ask sends a single unsigned request and returns the response headers.
 func ask(ctx context.Context, method, url string) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()

@@ -30,8 +30,8 @@ type server struct {
 	log   *os.File
 }
 
-// startServer starts a process and waits until addr accepts connections. The output goes to a file
-// in the folder logs.
+// startServer starts a process and waits until addr accepts connections. Its output is written to a file in the given
+// logs folder.
 func startServer(ctx context.Context, name, addr, logs string, c command) (*server, error) {
 	s, err := startProcess(ctx, name, logs, c)
 	if err != nil {
@@ -161,7 +161,7 @@ func (s *server) proc(name string) string {
 	return string(content)
 }
 
-// freeAddr returns a loopback address that was free a moment ago.
+// freeAddr returns a loopback address whose port was unused a moment ago. The port is not reserved.
 func freeAddr() (string, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

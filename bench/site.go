@@ -27,7 +27,8 @@ type site struct {
 	verify func(ctx context.Context, source tree) error
 	// await, if not nil, blocks until the result is complete. The measurement stops when it returns nil.
 	await func(ctx context.Context, source tree) error
-	// list holds the entries for the tools' input files if the files are not under url.
+	// list holds the URLs and paths to put in the tools' input files. It is set only if the files are not all under
+	// url.
 	list []listEntry
 }
 

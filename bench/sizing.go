@@ -9,8 +9,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// The origin for the sizing benchmarks has two files. It serves largeName for every URL under largeFolder, and fileName
-// for all other URLs.
+// The web server for the sizing benchmarks has only two files. It serves largeName for every URL under largeFolder, and
+// fileName for all other URLs.
 const (
 	largeName   = "large.bin"
 	largeFolder = "large/"

@@ -34,8 +34,8 @@ func writeTinyList(work workload, lines int) (string, error) {
 	return f.Name(), errors.Join(w.Flush(), f.Close())
 }
 
-// measureListStart downloads the long list until the first file appears. It then interrupts a second run after a third
-// of that time.
+// measureListStart measures how long a download of a long URL list takes to produce its first file. It then starts a
+// second run and interrupts it after a third of that time.
 func measureListStart(ctx context.Context, p programs, work workload, scale float64) ([]figure, error) {
 	lines := scaledCount(longListLines, scale)
 	c, err := longList(p, work, lines)

@@ -36,7 +36,8 @@ type busyNode struct {
 	peakDisk int64
 }
 
-// newBusyNode returns a node without starting it. All benchmarks of the same godwit binary share one folder.
+// newBusyNode returns a node without starting it. All benchmarks that use the same godwit binary share the node's
+// folder.
 func newBusyNode(p programs, work workload) *busyNode {
 	name := fmt.Sprintf("node-%.8x", sha256.Sum256([]byte(p["godwit"])))
 	return &busyNode{program: p["godwit"], work: work, folder: filepath.Join(work.shared, name)}

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// slowRate is the rate of the slow link in each direction. Its router queues packets for up to slowQueue.
+// slowRate is the bandwidth of the slow link in each direction. slowQueue is the longest that its router queues a
+// packet.
 const (
 	slowRate  = "2mbit"
 	slowQueue = "100ms"

@@ -44,7 +44,7 @@ func compareSpeed(ctx context.Context, o options, s *stage, selected []row, w io
 type entrant struct {
 	tool
 	programs programs
-	// mustPass makes a failure of this tool a failure of the benchmark.
+	// mustPass makes the benchmark fail if this tool fails.
 	mustPass bool
 	samples  []sample
 	// err is set if the tool could not start, failed or produced a wrong result. Its remaining rounds are then skipped.
@@ -64,8 +64,8 @@ func (r row) checkTarget(scale float64, entrants []*entrant) error {
 	return failures
 }
 
-// run measures every entrant in every round and returns the source tree. The order rotates by one each round, so that
-// no tool always has the same predecessor.
+// run measures each tool once per round and returns the source tree. The order is rotated each round, so that no tool
+// always runs after the same one.
 func (r row) run(ctx context.Context, o options, parent *stage, entrants []*entrant) (tree, error) {
 	if len(entrants) == 0 {
 		return tree{}, nil
@@ -128,7 +128,7 @@ func (r row) prepare(ctx context.Context, s *stage, scale float64) (work workloa
 	return work, err
 }
 
-// once starts a tool with an empty destination and empty state, and measures it.
+// once measures a single run of a tool, starting from an empty destination and state folder.
 func (r row) once(ctx context.Context, o options, e *entrant, work workload) (sample, error) {
 	if err := work.reset(); err != nil {
 		return sample{}, err

@@ -63,7 +63,7 @@ func (s *stage) sub(name string) *stage {
 
 func (s *stage) path(name string) string { return filepath.Join(s.dir, name) }
 
-// godwitBinary builds godwit as for a release, or returns the binary given in the options.
+// godwitBinary returns the binary given in the options, or else builds godwit with release settings.
 func godwitBinary(ctx context.Context, o options, dir string) (string, error) {
 	if o.godwit != "" {
 		return filepath.Abs(o.godwit)
@@ -114,7 +114,7 @@ func (s *stage) serveConfigured(ctx context.Context, program string, args []stri
 	return addr, s.serve(ctx, program, addr, command{argv: slices.Concat([]string{s.programs[program]}, args, []string{path})})
 }
 
-// distant starts a relay to addr that is stopped when the stage is closed.
+// distant starts a proxy that adds latency in front of addr. The proxy is stopped when the stage is closed.
 func (s *stage) distant(ctx context.Context, addr string) (*relay, error) {
 	r, err := startRelay(ctx, addr, s.rtt)
 	if err != nil {

@@ -23,7 +23,7 @@ func median[T cmp.Ordered](values []T, mean func(a, b T) T) T {
 	return mean(sorted[middle-1], sorted[middle])
 }
 
-// medianSample returns the median of each quantity separately.
+// medianSample returns a sample in which each field is the median of that field across samples.
 func medianSample(samples []sample) sample {
 	var walls, cpus []time.Duration
 	var rss, counted []int64

@@ -94,9 +94,8 @@ func shell(script string, args ...string) []string {
 	return append([]string{"sh", "-c", script, "sh"}, args...)
 }
 
-// environment returns the environment variables for a tool. They set a home directory without
-// configuration, the S3 server, and the CA of the TLS origin for tools that read the CA from the
-// environment.
+// environment returns the environment variables for a tool. They specify a home directory without configuration, the S3
+// server, and, for tools that read it from the environment, the CA certificate of the TLS server.
 func environment(work workload) []string {
 	env := []string{
 		"HOME=" + work.state, "XDG_CONFIG_HOME=" + work.state, "XDG_DATA_HOME=" + work.state, "XDG_STATE_HOME=" + work.state,

@@ -57,7 +57,7 @@ func parallelTools() []tool {
 	return append([]tool{served}, batchTools(64)[1:]...)
 }
 
-// apiTool returns a tool that creates the downloads through a service's API, perCall per call.
+// apiTool returns a tool that creates downloads through the API of a godwit service, in batches of perCall.
 func apiTool(method string, perCall int) tool {
 	return tool{"godwit serve, " + method, []string{"godwit"}, func(p programs, work workload) []string {
 		return withService(p, work, 32, work.self, "-call-api", strconv.Itoa(perCall))

@@ -20,7 +20,7 @@ var (
 	}}
 )
 
-// rcloneSyncWith returns rclone's sync with a number of concurrent transfers.
+// rcloneSyncWith returns a tool that runs rclone sync with the given number of concurrent transfers.
 func rcloneSyncWith(transfers int) tool {
 	n := strconv.Itoa(transfers)
 	return tool{"rclone sync --transfers " + n + " --checkers " + n, []string{"rclone"}, func(p programs, work workload) []string {

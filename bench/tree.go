@@ -24,7 +24,7 @@ type tree struct {
 	bytes   int64
 }
 
-// treeFile is a file with its path relative to the root.
+// treeFile is a file in a tree. Its path is relative to the root.
 type treeFile struct {
 	path string
 	size int64
@@ -69,7 +69,7 @@ func (t tree) String() string {
 	return fmt.Sprintf("%d KiB", t.bytes/kib)
 }
 
-// hasSmallFiles reports whether the number of files matters more than their size.
+// hasSmallFiles reports whether the average file size is at most 1 MiB.
 func (t tree) hasSmallFiles() bool { return t.bytes <= int64(len(t.files))*mib }
 
 // checkContent returns an error unless folder contains an identical copy of every file in t.

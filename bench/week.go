@@ -37,7 +37,8 @@ type week struct {
 	work      workload
 	transfers int
 	apis      [manyNodes]*client.Client
-	// created is the number of transfers that the cluster accepted. It stays below transfers if fill fails.
+	// created is the number of transfers that the cluster has accepted. It falls short of the requested number if the
+	// benchmark failed while creating them.
 	created int
 	// killed is the node that was killed on purpose, or nil.
 	killed *server

@@ -21,14 +21,14 @@ import (
 
 const (
 	mib = 1 << 20
-	// Every quietEvery, fault injection stops for quietPauses times the mean pause, so that the run can observe long
-	// operations finishing and nodes being idle.
+	// Fault injection is suspended once every quietEvery, for quietPauses times the mean pause between faults. This
+	// gives long operations a chance to finish and nodes a chance to go idle.
 	quietEvery  = 45 * time.Second
 	quietPauses = 4
 	// settleTimeout is how long all jobs may take to finish after the last fault.
 	settleTimeout = 3 * time.Minute
-	// waitingFaults is the length of the queue of faults waiting to be injected. If none of them becomes possible
-	// within turnTimeout, they are discarded.
+	// waitingFaults is the maximum number of faults queued for injection. The queue is discarded if none of them can be
+	// injected within turnTimeout.
 	waitingFaults = 8
 	turnTimeout   = time.Minute
 	// sampleEvery is the interval between samples of the nodes' memory usage.
@@ -41,9 +41,9 @@ var storeLatency = proxy.Delay{Min: 30 * time.Millisecond, Max: 100 * time.Milli
 // MixOptions configures a chaos run. Zero values select the defaults.
 type MixOptions struct {
 	Binary string
-	// OldBinary is an earlier release that the nodes start with, "" for none.
+	// OldBinary is the binary of an earlier release that the nodes run initially, or "" for none.
 	OldBinary string
-	// Folder receives all output, including the history.
+	// Folder is where all output is written, including the history.
 	Folder string
 	Nodes  int
 	// Store is "dir", "mixed" (state in a folder, results also in S3), "s3", or "memory". "memory"
@@ -53,8 +53,8 @@ type MixOptions struct {
 	// NearStore makes a state store in S3 respond immediately instead of after Latency.
 	NearStore bool
 	Latency   proxy.Delay
-	// Seed makes the harness's decisions repeatable. It does not control the nodes' behavior, so
-	// different nodes may be running when a decision is made.
+	// Seed makes the harness's random choices repeatable. Node behavior is not deterministic, so the set of running
+	// nodes may still differ between runs.
 	Seed uint64
 	// Duration is how long faults are injected; Pause is the mean time between two faults.
 	Duration, Pause time.Duration
@@ -82,7 +82,7 @@ type MixOptions struct {
 	Scenario Scenario
 	// Without lists the fault kinds to exclude.
 	Without []string
-	// Permanent is the kind of a final fault that is never repaired, [AnyPermanent], or "" for none.
+	// Permanent selects a final fault that is never repaired. It is a fault kind, [AnyPermanent], or "" for none.
 	Permanent string
 	// Everywhere is the kind of a fault to inject into all nodes for ten minutes after the other faults, or "" for
 	// none.
@@ -118,7 +118,7 @@ func (o MixOptions) withDefaults() MixOptions {
 	return o
 }
 
-// hasTeams reports whether the workload includes namespaces and syncs.
+// hasTeams reports whether the workload includes multiple namespaces and syncs.
 func (o MixOptions) hasTeams() bool { return o.Scenario.Load == "" }
 
 // mix is a chaos run, which injects random faults into a cluster under a mixed workload.
@@ -142,29 +142,30 @@ type mix struct {
 	load       *mixLoad
 	closers    []func()
 	began      time.Time
-	// sides maps host:port to the handlers of origin, far and hooks. forwards maps node numbers to their HTTP proxies.
+	// sides maps host:port to the handlers for the origin server, the upload server and the webhook receiver. forwards
+	// maps node numbers to their HTTP proxies.
 	sides    map[string]http.Handler
 	forwards map[int]*servers.ForwardProxy
 	// direct lists the S3 addresses, which nodes reach without an HTTP proxy.
 	direct []string
 
-	// guest is an extra node that joins the cluster and leaves it again. calls is the number of the
-	// store call at which a node was last killed. Only the goroutine that chooses faults uses these
-	// fields.
+	// guest is an extra node that temporarily joins the cluster. calls is n if the last kill triggered by a store
+	// request happened at the node's nth request. Both are used only by the goroutine that chooses faults.
 	guest *nodes.Node
 	calls int
 	// rollingOut is the binary that nodes are being upgraded to. Only the goroutine that chooses
 	// faults uses it.
 	rollingOut string
-	// fragile numbers the non-resumable jobs of the maintenance scenario.
+	// fragile is a counter for numbering the non-resumable jobs in the maintenance scenario.
 	fragile atomic.Int64
-	// crippled is set before the permanent fault starts. target, if not nil, is the node that the fault affects.
+	// crippled is set if the run ends with a permanent fault, just before that fault is injected. target, if not nil,
+	// is the node that the fault affects.
 	crippled bool
 	target   *nodes.Node
 
 	mu    sync.Mutex // guards the fields below
 	rules []*proxy.Rule
-	// ruleEnded is when a rule was last removed.
+	// ruleEnded is the time at which a proxy fault rule was last removed.
 	ruleEnded time.Duration
 	// held is the set of nodes reserved for a fault.
 	held map[*nodes.Node]bool
@@ -215,7 +216,8 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 		waiting, cancel := context.WithTimeout(ctx, settleTimeout)
 		defer cancel()
 		m.load.await(waiting)
-		// If jobs are still unfinished, check them before the repair, which would let them finish.
+		// Undo the permanent fault only if all jobs have finished. Otherwise the repaired node could finish them and
+		// hide the fact that the other nodes did not.
 		if m.crippled && waiting.Err() == nil {
 			heal()
 			m.awaitReturn(ctx)
@@ -310,12 +312,14 @@ func (m *mix) injectFaults(ctx context.Context) error {
 	return m.fault()
 }
 
-// decide waits until one of the queued nemeses can inject its fault, and returns the plan and the remaining queue.
-// Picking a different nemesis instead of waiting would favor the mildest faults, which are always possible.
+// decide waits until one of the queued fault injectors is able to run, and returns its planned fault and the rest of
+// the queue. Choosing a different injector instead of waiting would bias the run toward mild faults, which can always
+// be injected.
 func (m *mix) decide(ctx context.Context, dice *mathrand.Rand, waiting []Nemesis) (*plannedFault, []Nemesis) {
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
-	// Use a separate seed so that the number of attempts does not affect later random choices.
+	// Give the planning attempts their own random stream. Their number varies with timing, and must not affect the
+	// run's later random choices.
 	own := dice.Uint64()
 	for attempt := uint64(0); ; attempt++ {
 		for i, n := range waiting {
@@ -330,7 +334,7 @@ func (m *mix) decide(ctx context.Context, dice *mathrand.Rand, waiting []Nemesis
 	}
 }
 
-// choose returns a random nemesis, chosen by weight.
+// choose picks a fault injector at random, according to their weights.
 func choose(dice *mathrand.Rand, table []Nemesis) Nemesis {
 	sum := 0
 	for _, n := range table {
@@ -346,8 +350,8 @@ func choose(dice *mathrand.Rand, table []Nemesis) Nemesis {
 	return table[0] // unreachable: at < sum
 }
 
-// perform injects a fault, keeps it in place for its planned time or until the context lasting
-// ends, and then undoes it. It records these steps in the history.
+// perform injects a fault, waits for its planned duration, and then undoes it, recording each step in the history. The
+// wait ends early if the lasting context is done.
 func (m *mix) perform(ctx, lasting context.Context, s *plannedFault) {
 	overlaps := 1
 	if s.side {
@@ -400,7 +404,7 @@ func (m *mix) perform(ctx, lasting context.Context, s *plannedFault) {
 	}
 }
 
-// isHeld reports whether a nemesis has reserved the node.
+// isHeld reports whether the node is reserved by a fault injector.
 func (m *mix) isHeld(n *nodes.Node) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -11,11 +11,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// callTimeout limits both a single attempt of a call and the period in which new attempts may start.
+// callTimeout is the timeout for each attempt of an API call. It is also how long new attempts keep being started.
 const callTimeout = 30 * time.Second
 
-// say makes an API call, trying each node in turn until one responds or rejects the call. It
-// records each attempt.
+// say makes an API call, trying each live node in turn until the call either succeeds or is definitely rejected. It
+// records each attempt in the history.
 func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
 	var answer T
 	var err error
@@ -49,8 +49,8 @@ func inTurn(ctx context.Context, live func() []*nodes.Node, attempt func(context
 			if retrying.Err() != nil {
 				break
 			}
-			// Give each attempt the full timeout. A late attempt would otherwise time out, and the checks would blame
-			// its node.
+			// Give each attempt its own full timeout. With a shared deadline, the last attempt could time out early,
+			// and the checks would wrongly blame its node.
 			whole, cancel := context.WithTimeout(ctx, callTimeout)
 			answered := attempt(whole, n)
 			cancel()
@@ -83,7 +83,8 @@ func outcomeOfCall(call string, err error) (history.Outcome, string) {
 	if !errors.As(err, &refused) {
 		return history.Unknown, ""
 	}
-	// A delete also gets this error if an earlier attempt succeeded but its response was lost.
+	// The outcome of a delete that returns "not found" is unknown, because an earlier attempt may have succeeded
+	// without us seeing the response.
 	gone := call == "delete" && refused.Code == "transfer.not_found"
 	if gone || refused.Retryable || refused.Err != nil || refused.Code == client.CodeInternal {
 		return history.Unknown, refused.Code

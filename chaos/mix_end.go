@@ -14,7 +14,8 @@ type mixEnd struct {
 	prefix string
 }
 
-// end returns a folder in a team's namespace. It is in S3 if objects is set and the run uses S3.
+// end returns a sync source or destination for a folder in the team's namespace. The folder is in S3 if objects is true
+// and the run uses S3.
 func (m *mix) end(team *mixTeam, folder string, objects bool) mixEnd {
 	if objects && m.proxy != nil {
 		return mixEnd{bucketResults{m.s3, m.http}, team.folder() + folder}

@@ -17,7 +17,7 @@ import (
 // gcsStep is the granularity of resumable uploads: the part size must be a multiple of it.
 const gcsStep = 256 << 10
 
-// mixFar is a test server that accepts single-request and resumable uploads.
+// mixFar is a test upload server that accepts both single-request and resumable uploads.
 type mixFar struct {
 	*webtest.Sink
 	http    *http.Client
@@ -63,7 +63,8 @@ func (f *mixFar) write(c webtest.Content) error {
 	return nil
 }
 
-// describe turns a transfer into an upload, which is resumable if j.file is set.
+// describe fills in t as an upload of j's content to the test server. It uses the resumable protocol if j.file is set,
+// and a single PUT otherwise.
 func (f *mixFar) describe(j *mixJob, t *pb.Transfer) {
 	t.Direction = pb.Transfer_UPLOAD
 	t.Source = &pb.Endpoint{Url: "file://" + f.path(j.content)}
@@ -75,7 +76,8 @@ func (f *mixFar) describe(j *mixJob, t *pb.Transfer) {
 	}
 }
 
-// look returns the size of a transfer's uploaded object, a description of any mismatch, and whether it exists.
+// look returns the size of the object that a transfer uploaded, a description of any mismatch, and whether the object
+// exists.
 func (f *mixFar) look(j *mixJob) (size int64, wrong string, there bool) {
 	o, there := f.Object("/" + j.id)
 	if there && (o.SHA256 != f.sums[j.content.Seed] || o.Size != j.content.Size) {

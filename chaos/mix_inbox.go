@@ -33,7 +33,7 @@ const (
 	// markerPrefix is the name prefix of the probe file that a move uses to check that its source and destination
 	// differ. A killed node can leave one behind.
 	markerPrefix = ".godwit-probe-"
-	// floodFiles is the number of files moved through OpenSSH.
+	// floodFiles is the number of files to move when the inbox's source is an OpenSSH server.
 	floodFiles = 2000
 )
 
@@ -42,8 +42,8 @@ type mixInbox struct {
 	syncClient
 	partner *mixPartner
 	to      mixEnd
-	// The sender starts burst new files every period. It stops after limit files, or when the workload stops if limit
-	// is 0.
+	// burst is the number of new files that the sender starts in each period. limit is the total number of files; if it
+	// is 0, the sender continues until the workload stops.
 	burst, limit int
 	period       time.Duration
 	// last is the most recent run. ended is set once the final run finished and all events were delivered.
@@ -115,8 +115,9 @@ func (in *mixInbox) serve(ctx context.Context) (*pb.Endpoint, error) {
 	return &pb.Endpoint{Url: "partner:"}, err
 }
 
-// run requests extra inbox runs while the sender writes, in addition to the scheduled ones. It requests a final run
-// after the last write and the last temporary fault.
+// run drives the inbox workload. While the simulated sender writes files, it requests sync runs in addition to the
+// scheduled ones. After the last write and the last temporary fault, it requests a final run and waits for all events
+// to be delivered.
 func (in *mixInbox) run(ctx context.Context) {
 	defer in.ended.Store(true)
 	written := make(chan struct{}, 1)
@@ -134,7 +135,7 @@ func (in *mixInbox) run(ctx context.Context) {
 	}
 }
 
-// write makes the sender write all files, and signals written after starting each burst.
+// write has the simulated sender write all of its files. It signals on the written channel after starting each burst.
 func (in *mixInbox) write(ctx context.Context, written chan<- struct{}) {
 	m := in.l.m
 	var writers sync.WaitGroup
@@ -180,7 +181,7 @@ func (in *mixInbox) round(ctx context.Context) {
 	in.l.m.opts.Logf("run %d of the inbox is %s: %v %.300s", shown.GetRun(), shown.GetStatus(), shown.GetCounts(), reasonOf(shown))
 }
 
-// delivered triggers redelivery of the team's pending tasks and reports whether all of them finished.
+// delivered triggers redelivery of the team's pending tasks and reports whether they have all finished.
 func (in *mixInbox) delivered(ctx context.Context) bool {
 	asking, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

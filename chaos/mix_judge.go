@@ -68,7 +68,7 @@ func (m *mix) judge() (MixReport, error) {
 	return r, nil
 }
 
-// Violations returns a description of each violation found.
+// Violations returns a description of each guarantee violation that was found.
 func (r *MixReport) Violations() (all []string) {
 	for _, v := range r.Outcomes {
 		for _, one := range v.Violations {

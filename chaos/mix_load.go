@@ -23,8 +23,8 @@ const (
 	// transfer.
 	mixPart        = 5 * mib
 	mixConnections = 2
-	// mixWaste is how many parts one transfer may fetch again per fault: those in flight, and buffered
-	// bytes.
+	// mixWaste is the number of parts that a transfer may download again after each fault. It allows for in-flight
+	// parts and buffered data.
 	mixWaste = mixConnections + 0.8
 	// mixDrain is the maximum number of leftover response bytes that a node reads, for at most one second, to reuse the
 	// connection.
@@ -43,7 +43,7 @@ type purpose string
 const (
 	mixDownload purpose = "download"
 	mixUpload   purpose = "upload"
-	// mixCondemned is a download of content that the origin does not have.
+	// mixCondemned is a download that must fail because the file does not exist on the server.
 	mixCondemned purpose = "condemned"
 	// mixGrouped is a download in a transfer group. mixCompletion is a completion group of several
 	// transfers.
@@ -71,9 +71,10 @@ type mixJob struct {
 	// file is set if the result is a file rather than an object.
 	file              bool
 	group, completion string
-	// idle is set if the transfer waits to be started.
+	// idle is set if the transfer is created without being started.
 	idle bool
-	// retried is the transfer's completion group if the load generator retries that group.
+	// retried is set if the transfer belongs to a completion group that is meant to fail and then be retried. It points
+	// to the driver of that group.
 	retried *retriedGroup
 	// expires is set if the record is left to expire instead of being deleted.
 	expires bool
@@ -86,7 +87,7 @@ type mixJob struct {
 	last        pb.Transfer_Status
 	shown       history.Transfer
 	final, gone bool
-	// there is set once the output was seen at the destination.
+	// there is set once the output has been seen at the destination.
 	there bool
 }
 
@@ -115,7 +116,7 @@ type mixLoad struct {
 	inbox *mixInbox
 	// serial counts the transfers. Only the goroutine that creates them uses it.
 	serial int
-	// retrying tracks one goroutine per retriedGroup. They keep running after stop.
+	// retrying tracks the goroutines that drive each retriedGroup. They keep running after stop is called.
 	retrying sync.WaitGroup
 
 	mu       sync.Mutex // guards the fields below
@@ -136,9 +137,10 @@ type mixLoad struct {
 type mixSet struct {
 	id      string
 	members []string
-	// retried is set if a retriedGroup enables and polls the group.
+	// retried is set if the group is meant to fail and then be retried. A retriedGroup then enables and polls it
+	// instead of the load generator's main loop.
 	retried bool
-	// enabled and ended track the progress of the group.
+	// enabled and ended record whether the group has been enabled and has finished.
 	enabled, ended bool
 	shown          history.Group
 }
@@ -191,7 +193,7 @@ func (l *mixLoad) open() []string {
 	return ids
 }
 
-// run runs the syncs, creates transfers and applies user actions to some of them.
+// run runs the syncs, creates transfers, and simulates user actions on some of the transfers.
 func (l *mixLoad) run(ctx context.Context) {
 	var syncs sync.WaitGroup
 	defer syncs.Wait()
@@ -253,7 +255,7 @@ func (l *mixLoad) another(ctx context.Context) {
 	}
 }
 
-// job chooses the properties of the next transfer.
+// job returns a new transfer with randomly chosen properties.
 func (l *mixLoad) job(team *mixTeam, p purpose) *mixJob {
 	l.serial++
 	team.serial++
@@ -304,7 +306,7 @@ func (l *mixLoad) start(ctx context.Context, j *mixJob) {
 	})
 }
 
-// submit creates a transfer, trying each node in turn until one responds.
+// submit creates a transfer, trying each node in turn until one of them responds.
 func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 	size := j.content.Size
 	if j.purpose == mixCondemned {
@@ -382,7 +384,7 @@ func (j *mixJob) plain() string { return namespace.Plain(j.id) }
 // result returns the name of a download's destination file or object.
 func (j *mixJob) result() string { return j.team.folder() + j.id }
 
-// completion makes a completion group of a few transfers and enables it.
+// completion creates a completion group with a few transfers and enables it.
 func (l *mixLoad) completion(ctx context.Context) {
 	if !l.m.replica.pin() {
 		return
@@ -409,7 +411,8 @@ func (l *mixLoad) completion(ctx context.Context) {
 		l.slots <- struct{}{}
 		defer func() { <-l.slots }()
 		defer l.m.replica.unpin()
-		// A group whose creation got no response may exist, and its members would wait for it.
+		// Retry until the create call definitely succeeds or fails. Otherwise the group might exist without our
+		// knowledge, and we would never enable it, leaving its members waiting.
 		creating, cancel := context.WithTimeout(ctx, settleTimeout)
 		defer cancel()
 		_, err := insist(creating, l, history.Call{Op: "completion.create", ID: s.id}, func(ctx context.Context, n *nodes.Node) (*pb.CompletionGroup, error) {
@@ -440,7 +443,7 @@ func (l *mixLoad) enable(ctx context.Context, s *mixSet) {
 	s.enabled = err == nil
 }
 
-// meddle cancels, or pauses and resumes, a transfer that has not ended.
+// meddle picks an unfinished transfer at random and may cancel it, or pause and resume it.
 func (l *mixLoad) meddle(ctx context.Context) {
 	ids := l.open()
 	if len(ids) == 0 {

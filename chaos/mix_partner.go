@@ -21,13 +21,15 @@ import (
 )
 
 const (
-	// pieceSize is the number of bytes that the sender writes at a time. As a result, most files have the same size.
+	// pieceSize is the number of bytes that the sender writes at a time. Using a fixed value gives most files the same
+	// size.
 	pieceSize = 1000
-	// partialSuffix marks the file names that the inbox excludes.
+	// partialSuffix is the suffix of file names that the inbox ignores.
 	partialSuffix = ".filepart"
 )
 
-// mixPartner simulates a sender that writes files to an inbox's source. It never destroys data that it wrote.
+// mixPartner simulates a sender that writes files to an inbox's source folder. It never deletes or overwrites its own
+// data.
 type mixPartner struct {
 	mixEnd
 	rec *history.Recorder
@@ -37,7 +39,7 @@ type mixPartner struct {
 	mu sync.Mutex
 }
 
-// partnerContent returns the bytes of a file.
+// partnerContent returns the content of a file that the simulated sender writes.
 func partnerContent(f history.File) webtest.Content {
 	return webtest.Content{Generation: uint64(f.Number), Size: f.Size}
 }
@@ -61,7 +63,8 @@ func (e mixEnd) identify(path string) (history.File, error) {
 // the file before the last step.
 func (p *mixPartner) deliver(ctx context.Context, dice *mathrand.Rand, number int) error {
 	name := fmt.Sprintf("d%d/file %d", dice.IntN(2), number)
-	// After this pause, a run may be about to copy or remove the file.
+	// Pause long enough for the file to appear stable, so that the next write may race with the sync copying or
+	// removing it.
 	rest := inboxStable + time.Duration(dice.Int64N(int64(2*inboxStable)))
 	switch dice.IntN(8) {
 	case 0:
@@ -98,7 +101,7 @@ func (p *mixPartner) write(ctx context.Context, path string, number, pieces int,
 	return err
 }
 
-// step runs a file operation and records it if it succeeds.
+// step performs a file operation and, if it succeeds, records it in the history.
 func (p *mixPartner) step(do func() (history.Write, error)) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -124,7 +127,7 @@ func (p *mixPartner) create(f history.File) error {
 		}
 		return p.put(f)
 	}
-	// Use a hard link because, unlike a rename, it cannot overwrite a file that a move just restored to this name.
+	// Use a hard link rather than a rename, which could overwrite a file that a move has just restored under this name.
 	f.Path += ".new" + partialSuffix
 	if err := p.put(f); err != nil {
 		return err

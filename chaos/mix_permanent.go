@@ -18,7 +18,7 @@ const AnyPermanent = "any"
 // permanentFor is how long new jobs keep arriving after a permanent fault starts.
 const permanentFor = check.Recovery + 20*time.Second
 
-// permanent returns the nemeses that MixOptions.Permanent selects.
+// permanent returns the fault injectors selected by MixOptions.Permanent.
 func (m *mix) permanent() ([]Nemesis, error) {
 	kind := m.opts.Permanent
 	table := slices.DeleteFunc(slices.Clone(Nemeses), func(n Nemesis) bool {

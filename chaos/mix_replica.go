@@ -29,9 +29,10 @@ type mixReplica struct {
 	store *s3test.Fake
 
 	mu sync.Mutex // guards the fields below
-	// frozen is the content of the replica while it lags, and otherwise nil.
+	// frozen is a snapshot of the store taken when the replica began to lag, or nil if the replica is up to date.
 	frozen *s3test.Snapshot
-	// users is a reference count that prevents the replica from starting to lag.
+	// users counts the operations that must not be undone by a rollback. The replica cannot start lagging while it is
+	// nonzero.
 	users int
 }
 
@@ -48,7 +49,7 @@ func (r *mixReplica) freeze() bool {
 	return true
 }
 
-// promote replaces the store with the replica.
+// promote simulates a failover by replacing the store's contents with the lagging replica's.
 func (r *mixReplica) promote() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -61,7 +62,7 @@ func (r *mixReplica) release(ctx context.Context) {
 	r.unpin()
 }
 
-// pin keeps the replica current until unpin. It returns false if the replica lags.
+// pin keeps the replica up to date until unpin is called. It returns false if the replica is already lagging.
 func (r *mixReplica) pin() bool {
 	if r == nil {
 		return true
@@ -113,13 +114,15 @@ func (r *mixReplica) hasEndOfGroup(g *pb.CompletionGroup) bool {
 	if err != nil || proto.Unmarshal(envelope.GetBody(), stored) != nil {
 		return false
 	}
-	// The response may predate a rollback, after which the group finished differently.
+	// Compare the finish times, because g may be from before a rollback, and the group may have finished differently
+	// since.
 	sameEnd := stored.GetFinished() != nil && proto.Equal(stored.GetFinished(), g.GetFinishTime())
 	task := g.GetTask().GetStatus()
 	return sameEnd && task != pb.Task_PENDING && task != pb.Task_RUNNING
 }
 
-// lastRun returns the latest run in a sync's record, or nil, and whether that run finished and its tasks were created.
+// lastRun returns the latest run in a sync's record, or nil if there is none. It also reports whether that run has
+// finished and created its tasks.
 func lastRun(body []byte) (run *recordpb.SyncRun, reported bool) {
 	stored := &recordpb.Sync{}
 	envelope, err := record.OpenEnvelope(body)
@@ -130,7 +133,8 @@ func lastRun(body []byte) (run *recordpb.SyncRun, reported bool) {
 	return run, run.GetFinished() != nil && !stored.GetWork().GetAnnounce()
 }
 
-// explains reports whether a node's log line is an expected rollback error.
+// explains reports whether an error in a node's log is the expected report of a state store rollback, and so is not a
+// violation.
 func (r *mixReplica) explains(line string) bool {
 	return r != nil && strings.Contains(line, rollbackReport)
 }

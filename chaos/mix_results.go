@@ -26,17 +26,19 @@ type mixResults interface {
 	remove(name string) error
 	// put writes an object atomically. The modification time applies only to files.
 	put(name string, content webtest.Content, modified time.Time) error
-	// list maps the names under prefix, with prefix removed, to stamps that change whenever the object changes.
+	// list returns the objects under prefix. It maps each name, without the prefix, to a stamp that changes whenever
+	// the object does.
 	list(prefix string) (map[string]string, error)
 }
 
-// bucketResults is the bucket "results" of an S3 server.
+// bucketResults accesses the "results" bucket on an S3 server.
 type bucketResults struct {
 	endpoint string
 	http     *http.Client
 }
 
-// ask sends a request. It returns fs.ErrNotExist for the status 404, and an error for any other failure.
+// ask sends a request. It returns fs.ErrNotExist if the response status is 404, and another error for any other
+// failure.
 func (f bucketResults) ask(method, name string, query url.Values, body webtest.Content) (*http.Response, error) {
 	at := url.URL{Path: "/results/" + name, RawQuery: query.Encode()}
 	r, err := http.NewRequest(method, f.endpoint+at.String(), nil)
@@ -110,8 +112,8 @@ func (f bucketResults) list(prefix string) (map[string]string, error) {
 	}
 }
 
-// folderResults reads results from files: either the objects of a versitygw, whose buckets are
-// folders, or the results of downloads to files.
+// folderResults reads results from the local file system. They are either downloaded files or objects stored by
+// versitygw, which keeps each bucket in a folder.
 type folderResults struct{ folder string }
 
 func (f folderResults) open(name string) (io.ReadCloser, int64, error) {
@@ -162,7 +164,7 @@ func (f folderResults) list(prefix string) (map[string]string, error) {
 	return stamps, err
 }
 
-// verify reads r in full and returns the generation of c that it contains and a description of any mismatch.
+// verify reads all of r and returns which version of c it contains, along with a description of any mismatch.
 func verify(c webtest.Content, r io.Reader, size int64) (generation int, wrong string) {
 	var first [webtest.BlockSize]byte
 	head, err := io.ReadFull(r, first[:min(c.Size, webtest.BlockSize)])

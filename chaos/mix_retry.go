@@ -18,11 +18,12 @@ import (
 type retriedGroup struct {
 	l   *mixLoad
 	set *mixSet
-	// early completes on its first attempt. It is the only transfer whose record may expire.
+	// early is a member that completes on its first attempt, long before the group does. It is the only transfer whose
+	// record is allowed to expire during the test.
 	early *mixJob
-	// late gets a 404 until the group fails.
+	// late is a member whose URL returns 404 until the group has failed.
 	late *mixJob
-	// canceled, if not nil, is canceled before it starts, so the retry must be rejected.
+	// canceled, if not nil, is a member that is canceled before it starts, so retrying the group must be rejected.
 	canceled *mixJob
 	jobs     []*mixJob
 	// delay is how long the group stays open after early finishes.
@@ -47,7 +48,7 @@ func (l *mixLoad) startRetriedGroup(ctx context.Context) {
 		g.jobs = append(g.jobs, g.canceled)
 	}
 	if retention := l.m.retention(); retention > 0 {
-		// The retention period of g.early expires before, during or after the retry.
+		// Randomize the delay so that g.early's record may expire before, during or after the retry.
 		g.early.expires = true
 		g.delay = time.Duration((0.75 + 0.5*l.dice.Float64()) * float64(retention))
 	}
@@ -62,7 +63,7 @@ func (l *mixLoad) startRetriedGroup(ctx context.Context) {
 	l.sum += len(g.jobs)
 	l.sets[g.set.id] = g.set
 	l.retrying.Go(func() {
-		// If ctx is done first, check L3 reports the unfinished group.
+		// If ctx is done first, check L3 will report the group as unfinished.
 		if err := g.run(ctx); err != nil && ctx.Err() == nil {
 			l.m.fail(fmt.Errorf("completion group %s: %w", g.set.id, err))
 		}
@@ -144,7 +145,8 @@ func (g *retriedGroup) enable(ctx context.Context) error {
 	return err
 }
 
-// call repeats a request until it gets a response, and prevents a rollback from undoing it.
+// call retries an API call on the group until it gets a definite response. It keeps the state store's replica up to
+// date meanwhile, so that a simulated rollback cannot undo the call.
 func (g *retriedGroup) call(
 	ctx context.Context, op, id string, do func(*nodes.Node, context.Context, string) (*pb.CompletionGroup, error),
 ) (*pb.CompletionGroup, error) {
@@ -189,13 +191,14 @@ func (g *retriedGroup) mayHaveExpired() bool {
 	return retention > 0 && time.Since(g.enabledAt) >= retention
 }
 
-// willRetry reports whether a member has an expected failure, which is not its final state.
+// willRetry reports whether t failed in an expected way and will be retried, so that its failure is not final.
 func (g *retriedGroup) willRetry(t history.Transfer) bool {
 	notFound := t.ID == g.late.id && t.Code == "http.status"
 	return t.Status == "FAILED" && (notFound || t.Code == string(errcode.Quarantined))
 }
 
-// finishMembers retries the members that are still failed after a rejected retry, so that L1 applies to them too.
+// finishMembers individually retries any members that are still failed after the group's retry was rejected, so that
+// guarantee L1 applies to them too.
 func (g *retriedGroup) finishMembers(ctx context.Context) {
 	for _, j := range g.jobs {
 		for !j.isFinal() && ctx.Err() == nil {

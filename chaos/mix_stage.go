@@ -109,7 +109,8 @@ func (m *mix) hostLimits() map[string]config.HostLimits {
 	return map[string]config.HostLimits{m.origin.Addr(): limits}
 }
 
-// sleepers returns the sleep commands to configure on the nodes, with their durations.
+// sleepers returns the commands that nodes must offer to simulate slow tasks, mapped to how long each sleeps. Only the
+// maintenance scenario needs any.
 func (m *mix) sleepers() map[string]time.Duration {
 	if !m.opts.Scenario.maintains() {
 		return nil
@@ -123,7 +124,7 @@ func (m *mix) drive(ctx context.Context) error {
 		m.opts.Driver = nodes.Loopback{} // OpenSSH listens on loopback
 	}
 	if m.opts.Driver == nil {
-		// Reserve one extra address for the guest node.
+		// Reserve an extra address for the node that some faults add to the cluster temporarily.
 		network, err := nodes.NewNetwork(ctx, m.opts.Nodes+1)
 		switch {
 		case errors.Is(err, nodes.ErrNoNetwork):
@@ -201,7 +202,7 @@ func (m *mix) openStore() (func(number int) (string, []string), error) {
 	}, nil
 }
 
-// keepsState reports whether the state is in S3 too.
+// keepsState reports whether the nodes store their state, and not just their results, in S3.
 func (m *mix) keepsState() bool { return m.opts.Store == "s3" || m.opts.Store == "memory" }
 
 // openServer starts an S3 server. It uses versitygw if that is installed and the server stores the

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// slowdown is the ratio of a normal connection's rate to a slow node's total bandwidth.
+	// slowdown is the factor by which a slow node's total bandwidth is lower than that of a single normal connection.
 	slowdown = 10
-	// downloadsPerNode is the number of downloads per node in the straggler phase.
+	// downloadsPerNode is the number of downloads per node while the cluster is tested with one slow node.
 	downloadsPerNode = 3
 )
 

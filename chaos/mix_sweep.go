@@ -16,8 +16,8 @@ import (
 // removalTime is how long nodes may take to remove a temporary file after its job finishes.
 const removalTime = time.Minute
 
-// sweep records the temporary files left in the file root. It skips runs with rollbacks, which can lose the records
-// that track those files.
+// sweep records any temporary files left in the file root. It does nothing if the run included state store rollbacks,
+// which can lose the records that track those files.
 func (m *mix) sweep(ctx context.Context) {
 	if m.replica != nil {
 		return

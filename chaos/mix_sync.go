@@ -31,7 +31,7 @@ const (
 type mixSync struct {
 	*mixTree
 	syncClient
-	// due cuts short the pause before the next change.
+	// due is signaled to end the pause before the next source change early.
 	due chan struct{}
 	// last is the last observation. tasks lists the IDs of the tasks that report the observed runs.
 	last  history.Sync
@@ -54,7 +54,7 @@ func (l *mixLoad) openSyncs(ctx context.Context) error {
 			rec:  m.rec,
 			read: map[string]readFile{},
 		}
-		// Simulating a large file costs as much as many faults, so only some seeds include one.
+		// In a simulation, a large file takes as much CPU time as many faults do, so include one only for some seeds.
 		if m.simulation == nil || m.opts.Seed%3 == 0 {
 			s.large = i == 1+int(m.opts.Seed%2)
 		}
@@ -72,7 +72,8 @@ func (l *mixLoad) openSyncs(ctx context.Context) error {
 	return nil
 }
 
-// hurrySyncs makes the syncs that write to S3 begin their next round as soon as they can.
+// hurrySyncs makes the syncs that write to S3 change their source and run again without the usual pause, so that a
+// fault is likely to hit them while they are writing.
 func (l *mixLoad) hurrySyncs() {
 	for _, s := range l.syncs {
 		if _, objects := s.to.store.(bucketResults); !objects {
@@ -133,8 +134,9 @@ func (s *mixSync) change(c *history.Change) {
 	}
 }
 
-// interrupt applies a change that adds a short-lived file, and starts a run. Once that file is copied, while the run is
-// still in progress, it returns a change that removes the file and rewrites other new files.
+// interrupt sets up a source change in the middle of a sync run. It applies first with a short-lived file added, starts
+// a run, and waits for that file to be copied. It returns a second change, which removes that file and rewrites other
+// new files, for the caller to apply while the run is still in progress.
 func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*history.Change, error) {
 	fleeting := fmt.Sprint(fleetingFile, first.Version)
 	first.Written = append(first.Written, fleeting)
@@ -208,7 +210,8 @@ func (s *mixSync) observe(shown *pb.Sync) {
 	s.lookAgain()
 }
 
-// lookAgain records the last run again with the destination's current contents.
+// lookAgain reads the destination once more and records it with the last run, so that the checks can detect files that
+// changed after the run ended.
 func (s *mixSync) lookAgain() {
 	seen := s.last
 	e := history.Event{At: s.rec.Now(), Sync: &seen}

@@ -85,8 +85,8 @@ func (s *syncClient) advance(ended bool) {
 	s.l.m.rec.Add(history.Event{Advance: &history.Advance{Sync: s.team.qualify(s.name), Ended: ended}})
 }
 
-// fulfills reports whether a finished run satisfies the request and cannot be rolled back. It resends a request that a
-// rollback undid.
+// fulfills reports whether shown is a finished run that satisfies the request and can no longer be rolled back. If a
+// rollback undid the request, fulfills sends it again.
 func (s *syncClient) fulfills(ctx context.Context, shown, requested *pb.Sync) bool {
 	replica := s.l.m.replica
 	if replica == nil {
@@ -123,7 +123,7 @@ func (s *syncClient) get(ctx context.Context, namespace string) (*pb.Sync, error
 	})
 }
 
-// reasonOf returns the reason why a run did not complete.
+// reasonOf returns the reason why a sync run did not complete.
 func reasonOf(shown *pb.Sync) string {
 	reason := cmp.Or(shown.GetError().GetMessage(), shown.GetReason())
 	for _, f := range shown.GetFailures() {

@@ -31,7 +31,8 @@ type mixTeam struct {
 	token string
 	// serial counts the team's transfers. Only the goroutine that creates them uses it.
 	serial int
-	// shown is the set of accesses already recorded. Only the goroutine that watches transfers uses it.
+	// shown holds the jobs that the API has returned to this team, so that each is recorded in the history only once.
+	// It is used only by the goroutine that watches transfers.
 	shown map[history.Access]bool
 }
 
@@ -96,7 +97,8 @@ func (t *mixTeam) folder() string {
 	return t.name + "/"
 }
 
-// access returns a record that the API showed a job to this team. The job's namespace is inferred from its destination.
+// access builds the history event that records that the API showed a job to this team, for the namespace isolation
+// check. The namespace that owns the job is inferred from its destination.
 func (t *mixTeam) access(id string, destination *pb.Endpoint) history.Access {
 	a := history.Access{Namespace: t.name, What: id, Of: namespace.Default}
 	for _, name := range otherTeams {

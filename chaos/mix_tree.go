@@ -57,8 +57,8 @@ type readFile struct {
 	version int
 }
 
-// content returns a version of a file. Its size is the same in all versions, and no other file or sync
-// has the same content.
+// content returns the content of the given version of a file. All versions have the same size, and the content is
+// unique to the file and the sync.
 func (t *mixTree) content(path string, version int) webtest.Content {
 	seed := xxhash.Sum64String(t.id + "/" + path)
 	size := 64 + int64(seed%2000)
@@ -141,7 +141,8 @@ func (t *mixTree) addFailingFile(c *history.Change) {
 	t.failing = true
 }
 
-// apply makes a change. Each version has an earlier modification time than the one before it.
+// apply applies a change to the files. Each version deliberately has an earlier modification time than the previous
+// one.
 func (t *mixTree) apply(c *history.Change) error {
 	e := history.Event{At: t.rec.Now(), Change: c}
 	modified := time.Now().Add(-time.Duration(c.Version) * time.Hour)
@@ -160,8 +161,8 @@ func (t *mixTree) apply(c *history.Change) error {
 	return err
 }
 
-// versionOf reads a file of the destination, and returns its version, [history.Damaged], or 0 if there
-// is no such file.
+// versionOf reads a file at the destination and returns its version. It returns [history.Damaged] if the file is
+// corrupt, and 0 if it does not exist.
 func (t *mixTree) versionOf(path string) (int, error) {
 	r, size, err := t.to.store.open(t.to.prefix + path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -20,7 +20,7 @@ const (
 	probeEvery = 500 * time.Millisecond
 	// secondLook is the delay before a finished transfer is rechecked and deleted.
 	secondLook = 12 * time.Second
-	// nudgeAfter is the longest that the harness waits for a task's next attempt.
+	// nudgeAfter is the longest task backoff that the harness waits out before it triggers the next attempt itself.
 	nudgeAfter = 2 * time.Second
 	// lookTimeout is the timeout for read-only requests.
 	lookTimeout = 3 * time.Second
@@ -92,7 +92,7 @@ func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	}
 }
 
-// describe converts an API transfer to its history representation.
+// describe converts a transfer from its API form to its history form.
 func (j *mixJob) describe(t *pb.Transfer) history.Transfer {
 	return history.Transfer{
 		ID:         j.id,
@@ -111,7 +111,8 @@ func (j *mixJob) describe(t *pb.Transfer) history.Transfer {
 func (l *mixLoad) finish(ctx context.Context, j *mixJob, shown history.Transfer) {
 	shown.Final = true
 	var look history.Look
-	// Canceling an upload does not remove data that the server has accepted.
+	// Skip the check for an upload that did not complete, because canceling it does not remove data that the server has
+	// already accepted.
 	if j.purpose != mixUpload || shown.Status == pb.Transfer_COMPLETED.String() {
 		look = l.lookAt(j, true)
 		l.m.rec.Add(history.Event{Look: &look})
@@ -138,7 +139,7 @@ func (l *mixLoad) finish(ctx context.Context, j *mixJob, shown history.Transfer)
 	}
 }
 
-// forget checks whether a removed result has reappeared, and deletes the transfer.
+// forget checks that a transfer's removed output has not reappeared, and then deletes the transfer.
 func (l *mixLoad) forget(ctx context.Context, j *mixJob) {
 	select {
 	case <-time.After(secondLook):
@@ -231,8 +232,8 @@ func (l *mixLoad) remove(j *mixJob) error {
 	return l.store(j).remove(j.result())
 }
 
-// probe opens results continuously, as a waiting consumer would. A result must be complete as soon
-// as it exists.
+// probe repeatedly opens transfer results, like a consumer waiting for them, to check that each is complete as soon as
+// it exists.
 func (l *mixLoad) probe(ctx context.Context) {
 	for nodes.Idle(ctx, probeEvery) == nil {
 		for _, j := range l.all() {
@@ -274,7 +275,7 @@ func (l *mixLoad) lookAtSets(ctx context.Context) {
 	}
 }
 
-// readSet returns the state of a completion group.
+// readSet fetches the current state of a completion group.
 func (l *mixLoad) readSet(ctx context.Context, id string) (history.Group, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
@@ -294,7 +295,8 @@ func (l *mixLoad) readSet(ctx context.Context, id string) (history.Group, error)
 	}, nil
 }
 
-// recordSet records the state of a completion group if it changed, and nudges its task.
+// recordSet records a completion group's state if it has changed, and triggers the next attempt of its task if the
+// backoff is long.
 func (l *mixLoad) recordSet(ctx context.Context, s *mixSet, shown history.Group) {
 	shown.ID = s.id
 	shown.Members = s.members
@@ -372,7 +374,7 @@ func (l *mixLoad) await(ctx context.Context) {
 	}
 }
 
-// lastLooks checks everything once more at the end. A transfer may exist even if its creation got
+// lastLooks checks everything one last time at the end of the run. A transfer may exist even if its create request got
 // no response.
 func (l *mixLoad) lastLooks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// need is a requirement of a nemesis.
+// need is a capability that a fault injector requires of the test run.
 type need int
 
 const (
@@ -23,13 +23,13 @@ const (
 	needLinks need = 1 << iota
 	// needObjects requires results to be stored in S3, behind a proxy.
 	needObjects
-	// needState requires the state to be stored in S3 as well.
+	// needState requires the nodes' state to be stored in S3.
 	needState
 	// needMany requires at least three nodes.
 	needMany
-	// needOld requires the binary of an earlier release.
+	// needOld requires a binary from an earlier release.
 	needOld
-	// needProcesses requires nodes that are processes, which can be frozen.
+	// needProcesses requires nodes to run as real processes, so that they can be frozen.
 	needProcesses
 	// needSimulation requires simulated nodes, whose disks can be filled.
 	needSimulation
@@ -53,21 +53,21 @@ const (
 
 // Nemesis injects one kind of fault into a chaos run. See [Nemeses].
 type Nemesis struct {
-	// Kind is the kind of the faults; About describes them.
+	// Kind is the kind of fault to inject, and About is its description.
 	Kind, About string
 	Needs       need
 	// Weight is the relative probability of choosing this nemesis.
 	Weight int
-	// Permanent marks a single-node fault that can also be used as a permanent fault.
+	// Permanent is set if the fault affects a single node and can be left unrepaired.
 	Permanent bool
-	// Plan plans a fault for the nodes that are currently free, with dice as its only source of
-	// randomness. It returns nil if no fault is possible.
+	// Plan plans a fault on nodes that are not reserved by another fault, using dice as its only source of randomness.
+	// It returns nil if the fault cannot be injected now.
 	Plan func(m *mix, dice *mathrand.Rand) *plannedFault
 	// inject is set if the fault can be injected into all nodes at once.
 	inject injector
 }
 
-// injector injects a fault into one node. It receives a random number in roll.
+// injector injects a fault into a single node. roll is a random number for any choices it needs to make.
 type injector func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error)
 
 // undo reverts a fault.
@@ -77,8 +77,8 @@ type undo func(context.Context) error
 type plannedFault struct {
 	kind, detail string
 	nodes        []*nodes.Node
-	// begin injects the fault. It returns the function that undoes the fault, or nil if there is
-	// nothing to undo. That function is called once the duration hold has passed.
+	// begin injects the fault and returns a function that undoes it, or nil if there is nothing to undo. hold is how
+	// long to wait before undoing the fault.
 	begin func(context.Context) (undo, error)
 	hold  time.Duration
 	// graceful is set if the fault must not lose any data. mayEnd is set if the affected nodes need not be running
@@ -86,15 +86,16 @@ type plannedFault struct {
 	graceful, mayEnd bool
 	// permanent is set if the fault is not repaired before the deadline for all jobs to finish.
 	permanent bool
-	// side marks a fault of a server that nodes use. Such a fault does not count toward the limit
-	// of overlapping faults.
+	// side is set if the fault affects an external server rather than a node. Such faults do not count toward the limit
+	// on concurrent faults.
 	side bool
-	// ordinary marks a routine operation rather than a fault. It uses only kind, nodes and begin.
+	// ordinary is set for a routine operation, as opposed to a fault. Only the kind, nodes and begin fields apply in
+	// that case.
 	ordinary bool
 	// harm lists the problems that begin observed during a routine operation.
 	harm []string
-	// afresh is set if the affected transfers restart from the beginning. hit returns the affected transfers; it is set
-	// only for faults that affect just some of the unfinished transfers.
+	// afresh is set if the affected transfers must restart from the beginning. hit returns the IDs of the affected
+	// transfers; it is nil if the fault affects all unfinished transfers.
 	afresh bool
 	hit    func() []string
 }
@@ -102,7 +103,7 @@ type plannedFault struct {
 // Nemeses lists all nemeses except the database faults (which cannot be simulated), rollbacks and maintenance.
 var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses, brokenNemeses, ordinaryNemeses)
 
-// have returns the requirements that this run meets.
+// have returns the fault injector requirements that this run satisfies.
 func (m *mix) have() need {
 	have := needProcesses
 	if m.simulation != nil {
@@ -150,7 +151,7 @@ func (m *mix) have() need {
 	return have
 }
 
-// able returns the nemeses whose requirements are met and that the run's options allow.
+// able returns the fault injectors that are enabled by the run's options and whose requirements are met.
 func (m *mix) able() []Nemesis {
 	var table []Nemesis
 	for _, n := range slices.Concat(Nemeses, databaseNemeses, rollbackNemeses, []Nemesis{maintenanceNemesis}) {
@@ -161,15 +162,15 @@ func (m *mix) able() []Nemesis {
 	return table
 }
 
-// lasts returns a random fault duration between from and to seconds, more often short than long. It
-// is at most a quarter of the run, so that a short run has more than a few faults.
+// lasts returns a random fault duration between from and to seconds, biased toward short durations. The result is
+// capped at a quarter of the run's length, so that even a short run includes several faults.
 func (m *mix) lasts(dice *mathrand.Rand, from, to float64) time.Duration {
 	share := math.Pow(dice.Float64(), m.opts.Brevity)
 	return min(time.Duration((from+share*(to-from))*float64(time.Second)), m.opts.Duration/4)
 }
 
-// take reserves a random node that no other fault holds, so that only one nemesis at a time starts
-// and stops the node. At least one other node stays untouched; only kill.all stops every node.
+// take reserves a random node that is not already reserved, so that only one fault at a time starts and stops it. At
+// least one node is always left alone; only the kill.all fault stops every node.
 func (m *mix) take(dice *mathrand.Rand) *nodes.Node {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -205,14 +206,14 @@ func (m *mix) takeAll() []*nodes.Node {
 	return all
 }
 
-// room reports whether one more lasting fault may overlap the active faults.
+// room reports whether another fault can start without exceeding the limit on concurrent faults.
 func (m *mix) room() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.active < m.opts.Overlap
 }
 
-// kill kills a node and counts it.
+// kill kills a node and increments the kill count.
 func (m *mix) kill(n *nodes.Node) {
 	n.Kill()
 	m.mu.Lock()
@@ -220,8 +221,8 @@ func (m *mix) kill(n *nodes.Node) {
 	m.kills++
 }
 
-// revive starts a node repeatedly until it is ready. A node exits if other faults prevent its
-// start.
+// revive starts a node and waits until it is ready, restarting it if it exits. Startup can fail while other faults are
+// active.
 func (m *mix) revive(ctx context.Context, n *nodes.Node, fresh bool) error {
 	for {
 		err := n.Revive(ctx, fresh)

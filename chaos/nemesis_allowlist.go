@@ -16,13 +16,14 @@ import (
 )
 
 const (
-	// listedDownloads is the number of downloads of the URL, enough that other nodes almost always get some of them.
+	// listedDownloads is how many times the allowlisted URL is downloaded. It is high enough that some downloads almost
+	// always land on nodes that cannot reach the server.
 	listedDownloads = 6
 	listedContent   = "for listed addresses only"
 )
 
-// admitOneNode starts a server that only one node can reach, and downloads from it without retries. Check S4 detects if
-// this causes other transfers to restart.
+// admitOneNode starts a server that only one node can reach, and downloads from it with retries disabled. If this makes
+// other transfers restart, check S4 reports it.
 func admitOneNode(ctx context.Context, m *mix, admitted *nodes.Node, roll int) (undo, error) {
 	listener, err := m.opts.Driver.Listen(0)
 	if err != nil {

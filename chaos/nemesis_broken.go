@@ -9,7 +9,7 @@ import (
 	"godwit/chaos/nodes"
 )
 
-// faultBroken is the kind prefix for faults that leave a node running with one component broken.
+// faultBroken is the prefix of fault kinds that break one component of a node but leave it running.
 const faultBroken = "broken"
 
 // brokenNemeses each break one component of a running node.
@@ -47,7 +47,8 @@ func expireCertificate(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo,
 	if err := m.c.ExpireCertificate(ctx, n); err != nil {
 		return renew, err
 	}
-	// Certificates are checked only during the handshake, so existing connections would hide the fault.
+	// Reset the node's connections too. Certificates are checked only during the handshake, so existing connections
+	// would hide the expired one.
 	return renew, m.machines.Disconnect(ctx, n)
 }
 

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// keptFor is the age at which a cleanup removes a file.
+	// keptFor is the age at which the simulated cleanup job removes a file.
 	keptFor = 7 * 24 * time.Hour
-	// cleanupPause is longer than nodes take to detect a change to a marker file.
+	// cleanupPause is long enough for nodes to detect a change to a marker file.
 	cleanupPause = 5 * time.Second
 )
 

@@ -21,7 +21,7 @@ import (
 
 const (
 	faultMaintenance = "maintenance"
-	// fragileTime is the duration of each non-resumable job. It is longer than any migration grace period.
+	// fragileTime is the duration of each non-resumable job. It exceeds every grace period for migrating a job.
 	fragileTime = 8 * time.Second
 	// fragileWorkers is the number of concurrent jobs of each kind per node.
 	fragileWorkers = 2
@@ -49,7 +49,7 @@ var maintenanceNemesis = Nemesis{
 // maintenanceDay is one round of the maintenance scenario.
 type maintenanceDay struct {
 	m *mix
-	// over is set to stop the creation of new jobs.
+	// over is set when no more jobs should be created.
 	over atomic.Bool
 
 	mu   sync.Mutex // guards harm
@@ -117,7 +117,7 @@ func (d *maintenanceDay) remove(ctx context.Context, n *nodes.Node) error {
 	return d.m.terminate(ctx, n)
 }
 
-// add starts a node. A node that was drained becomes ready only when it is uncordoned.
+// add starts a node and uncordons it, since a previously drained node does not become ready otherwise.
 func (d *maintenanceDay) add(ctx context.Context, n *nodes.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 	defer cancel()
@@ -206,7 +206,7 @@ func (d *maintenanceDay) script(ctx context.Context, id string) error {
 	return err
 }
 
-// poll repeats a call on any node until final accepts the result or ctx is done.
+// poll repeats a call on any available node until the final function returns true for the result, or ctx is done.
 func poll[T any](ctx context.Context, m *mix, call func(context.Context, *nodes.Node) (T, error), final func(T) bool) (T, error) {
 	for {
 		got, err := nodes.AskAny(ctx, m.c, call)

@@ -233,15 +233,15 @@ func planKillAllFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	}
 }
 
-// killAtCallWithin is how long to wait for a node to make the store call at which it is to be
-// killed; then it is killed anyway. mostCalls is the highest call number at which a node is killed.
+// Some faults kill a node at its nth store request, where n is at most mostCalls. If the node does not make that
+// request within killAtCallWithin, it is killed anyway.
 const (
 	killAtCallWithin = 6 * time.Second
 	mostCalls        = 60
 )
 
-// planCallFault kills a node before or after the store executes the node's k-th request. Each use of
-// planCallFault increases k by one.
+// planCallFault plans a fault that kills a node just before or after the store executes the node's kth request. k
+// increases by one with each such fault.
 func planCallFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	call := m.calls%mostCalls + 1
 	rule := proxy.Rule{Nth: call, Do: oneOf(dice, proxy.Drop, proxy.Lose)}
@@ -269,8 +269,8 @@ func (m *mix) killAt(dice *mathrand.Rand, rule proxy.Rule, detail string) *plann
 	}
 }
 
-// ambush applies rule until it matches a call, and blocks that call while do runs. If no call matches within
-// killAtCallWithin, do runs anyway.
+// ambush waits for a store request that matches rule, and blocks that request while it calls do. If no request matches
+// within killAtCallWithin, it calls do anyway.
 func (m *mix) ambush(ctx context.Context, rule proxy.Rule, do func()) {
 	reached := make(chan struct{})
 	done, release := context.WithCancel(ctx)
@@ -316,7 +316,7 @@ func (m *mix) operate(ctx context.Context, verb operation, n *nodes.Node) error 
 	ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 	defer cancel()
 	for {
-		// The node that receives the command may be affected by another fault.
+		// Retry on errors, because the node that receives the command may be affected by another fault.
 		_, err := nodes.AskAny(ctx, m.c, func(ctx context.Context, asked *nodes.Node) (*pb.Node, error) {
 			return verb(asked.Client, ctx, n.Name)
 		})
@@ -374,8 +374,8 @@ func planJoinFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	}
 }
 
-// planCutFault plans a partition that cuts a node's outgoing links, its incoming links, or both. Unless the fault is
-// permanent, up to half of the nodes may be on the isolated side.
+// planCutFault plans a network partition that blocks a node's outgoing traffic, incoming traffic, or both. Unless the
+// fault is permanent, up to half of the nodes may be cut off together.
 func planCutFault(outward, inward bool) func(*mix, *mathrand.Rand) *plannedFault {
 	return lasting(1, 15, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 		side := []*nodes.Node{n}
@@ -402,7 +402,7 @@ func planCutFault(outward, inward bool) func(*mix, *mathrand.Rand) *plannedFault
 	})
 }
 
-// cut cuts links and returns a function that restores them.
+// cut severs the given network links and returns a function that restores them.
 func (m *mix) cut(ctx context.Context, links [][2]int) (undo, error) {
 	var heals []undo
 	for _, l := range links {

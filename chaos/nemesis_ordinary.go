@@ -20,13 +20,13 @@ import (
 // attributed to it. The workload continues meanwhile.
 
 const (
-	// faultOrdinary is the kind prefix for routine events.
+	// faultOrdinary is the prefix of the fault kinds that represent routine events.
 	faultOrdinary = "ordinary"
 	// recoveredFor is how long the cluster must be healthy before a routine event, because a node may report a fault
 	// after it is over. The event is skipped if that does not happen within turnTimeout.
 	recoveredFor = 5 * time.Second
-	// dayLength is the observation period after a routine event. It is longer than a node takes to become degraded or
-	// raise a warning.
+	// dayLength is how long the cluster is observed after a routine event. It is long enough for a node to become
+	// degraded or raise a warning.
 	dayLength = 25 * time.Second
 	// probesPerNode is the number of transfer IDs looked up on each node after a routine event, enough to cover shards
 	// on all nodes.
@@ -66,8 +66,8 @@ func shortenCertificate(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, 
 	return func(context.Context) error { return m.c.RenewCertificate(n) }, m.c.ShortenCertificate(n, 24*time.Hour)
 }
 
-// dnsLag is how long DNS keeps returning stale addresses. After twice that time, a node is correctly considered
-// unreachable.
+// dnsLag is how long DNS keeps returning stale addresses. If it lasted twice as long, nodes would legitimately be
+// considered unreachable.
 const dnsLag = 5 * time.Second
 
 func swapAddresses(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
@@ -136,8 +136,8 @@ func (m *mix) awaitRecovery(ctx context.Context) []string {
 	return nil
 }
 
-// alarms returns the degradations and warnings that the nodes report. There must be none at any time during a routine
-// event.
+// alarms returns the degraded conditions and warnings that the nodes report. A routine event must not cause any, even
+// briefly.
 func (m *mix) alarms(ctx context.Context) (found []string) {
 	for _, n := range m.c.Live() {
 		members, _ := n.Members(ctx) // the node may be restarting
@@ -153,7 +153,7 @@ func (m *mix) alarms(ctx context.Context) (found []string) {
 	return found
 }
 
-// troubles returns the membership and shard problems that prevent nodes from running jobs. There must be none after a
+// troubles returns any membership or shard problems that prevent nodes from running jobs. None may remain after a
 // routine event.
 func (m *mix) troubles(ctx context.Context) (found []string) {
 	live := m.c.Live()

@@ -47,7 +47,7 @@ func planRollbackFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	}
 }
 
-// lastRequests is how long a killed node's store requests may still be in flight.
+// lastRequests is how long store requests may remain in flight after their node is killed.
 const lastRequests = 2 * time.Second
 
 func planRestoreFault(m *mix, dice *mathrand.Rand) *plannedFault {

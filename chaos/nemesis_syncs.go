@@ -11,8 +11,8 @@ import (
 	"godwit/syncs/pages"
 )
 
-// syncNemeses inject faults while a sync is modifying its destination, a window that random faults rarely hit. Only in
-// a simulation can such a request be attributed to a node.
+// syncNemeses inject faults while a sync is modifying its destination, which randomly timed faults rarely do. They need
+// a simulation, because otherwise a request to the destination cannot be attributed to a node.
 var syncNemeses = []Nemesis{
 	{
 		Kind:   "kill.copy",
@@ -70,14 +70,15 @@ func planBatchFault(op string) func(*mix, *mathrand.Rand) *plannedFault {
 	}
 }
 
-// planPageFault kills a node when it writes one of its next pages. If the page holds a batch's results,
-// the files are already copied, but the next owner has no record of them.
+// planPageFault plans a fault that kills a node while it writes a page of a sync's file list. If that page holds a
+// batch's results, the files have been copied but the next owner has no record of it.
 func planPageFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	rule := proxy.Rule{Ops: []string{"put"}, Key: pages.Root, Nth: 1 + dice.IntN(3), Do: proxy.Drop}
 	return m.killAt(dice, rule, fmt.Sprintf("at page %d", rule.Nth))
 }
 
-// planUnconfirmedFault makes a sync retry writes that already succeeded, while the source files change.
+// planUnconfirmedFault plans a fault that drops the responses to a sync's writes to S3, so that the sync retries writes
+// that already succeeded while its source keeps changing.
 func planUnconfirmedFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	s := planStoreFault(proxy.Rule{Ops: []string{"put", "head"}, Key: copyFolder, Do: proxy.Lose})(m, dice)
 	if s != nil {
@@ -86,8 +87,8 @@ func planUnconfirmedFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	return s
 }
 
-// planLeaseFault rejects one of a node's writes to a destination, and then all of its state store requests. The write's
-// retries fail so slowly that they outlast the node's lease.
+// planLeaseFault plans a fault that rejects one of a node's writes to a destination, followed by all of its state store
+// requests. Retries of the write are delayed so that they continue after the node's lease expires.
 func planLeaseFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	writes := proxy.Rule{Ops: []string{"put", "delete"}, Scope: proxy.Data, Do: proxy.Refuse}
 	decide := lasting(14, 20, func(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {

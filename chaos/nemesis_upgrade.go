@@ -21,8 +21,8 @@ var upgradeNemeses = []Nemesis{
 	},
 }
 
-// planUpgradeFault takes the next step of a rolling upgrade. When all nodes run the same version, it
-// starts to roll out the other one.
+// planUpgradeFault plans the next step of a rolling upgrade. Once all nodes run the same version, it starts rolling out
+// the other version.
 func planUpgradeFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	if !slices.ContainsFunc(m.c.Nodes(), func(n *nodes.Node) bool { return n.Binary() != m.rollingOut }) {
 		if m.rollingOut == m.opts.Binary {

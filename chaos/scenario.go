@@ -12,13 +12,14 @@ import (
 // Scenario restricts a chaos run to certain faults or to one kind of workload.
 type Scenario struct {
 	Name, About string
-	// Kinds are the kinds of faults to inject, including their subkinds after a dot; empty for all.
+	// Kinds lists the fault kinds to inject. A kind also selects its subkinds, so "kill" includes "kill.all". An empty
+	// list selects all kinds.
 	Kinds []string
-	// Load is the only kind of transfer to run, "" for all kinds.
+	// Load restricts the workload to one kind of transfer. If it is empty, all kinds are run.
 	Load purpose
 	// Nodes is the default number of nodes; 0 means 3.
 	Nodes int
-	// Store is the default of [MixOptions.Store].
+	// Store is the default value for [MixOptions.Store].
 	Store string
 	// Retention is how long simulated nodes keep the records of finished jobs; 0 selects the default.
 	Retention time.Duration
@@ -128,7 +129,7 @@ var Scenarios = []Scenario{
 	},
 }
 
-// FindScenario returns the scenario of that name.
+// FindScenario returns the scenario with the given name.
 func FindScenario(name string) (Scenario, error) {
 	var names []string
 	for _, s := range Scenarios {

@@ -25,20 +25,21 @@ import (
 
 // SimulationOptions configures a batch of simulated chaos runs. Zero values select the defaults.
 type SimulationOptions struct {
-	// Program runs each seed, and must call [ServeSimulation]. The default is this program.
+	// Program is the executable that runs each seed. It must call [ServeSimulation], and defaults to the current
+	// executable.
 	Program string
 	// Env holds additional environment variables for Program.
 	Env []string
-	// Folder receives a subfolder for each run. Only failed runs' folders are kept, unless Keep is set.
+	// Folder is where each run's subfolder is created. Subfolders are kept only for failed runs, unless Keep is set.
 	Folder string
 	Keep   bool
-	// Seed is the first of Seeds consecutive seeds. Each is run Repeat times, because a seed does not
-	// determine the order in which goroutines run.
+	// Seed is the first seed, and Seeds is the number of consecutive seeds to run. Each is run Repeat times, because
+	// goroutine scheduling is not determined by the seed.
 	Seed          uint64
 	Seeds, Repeat int
 	// Mix holds the settings shared by all runs. Fields left at zero are chosen from the seed.
 	Mix MixOptions
-	// Workers is how many seeds run at a time. The default is one for each processor.
+	// Workers is the number of seeds to run concurrently. It defaults to the number of CPUs.
 	Workers int
 	// Ended, if not nil, is called after each run. The calls are serialized.
 	Ended func(SimulatedRun)

@@ -16,7 +16,7 @@ type SimulatedRun struct {
 	Seed uint64
 	// Folder holds the history and the logs if the run failed.
 	Folder string
-	// CPU is the processor time of the run.
+	// CPU is the CPU time used by the run.
 	CPU time.Duration
 	// Err is set instead of Report if the run panicked, hung or was aborted.
 	Report MixReport
@@ -40,7 +40,7 @@ type SimulationReport struct {
 	Runs []SimulatedRun
 }
 
-// Faults counts the faults of all runs by kind.
+// Faults counts the injected faults by kind, across all runs.
 func (r *SimulationReport) Faults() (byKind map[string]int, total int) {
 	byKind = map[string]int{}
 	for _, run := range r.Runs {
@@ -61,12 +61,12 @@ func (r *SimulationReport) Coverage() check.Coverage {
 	return sum
 }
 
-// Missed returns the coverage goals that the runs should have reached but did not. Only runs with all kinds of faults
-// and workloads count toward a goal's fault threshold.
+// Missed returns the coverage goals that the runs should have reached but did not. A goal is expected only after a
+// minimum number of faults, counting only runs that enable all fault kinds and workloads.
 func (r *SimulationReport) Missed() []string {
 	faults := 0
-	// S9 and L11 are never checked: simulated nodes share one process's memory, and no seed injects a fault into all
-	// nodes.
+	// Guarantees S9 (memory) and L11 (shard stability) are never checked, because simulated nodes share one process and
+	// no seed injects a fault into all nodes.
 	never := []string{"S9", "L11"}
 	unjudged := append([]string{"L5", "L9", "L10"}, never...)
 	for _, run := range r.Runs {
@@ -110,7 +110,7 @@ func (r *SimulationReport) String() string {
 	return b.String()
 }
 
-// outcome summarizes the results of all runs for one guarantee.
+// outcome returns the report line for one guarantee, combining the results of all runs.
 func (r *SimulationReport) outcome(c check.Check) string {
 	sum := check.Outcome{Check: c}
 	judged := 0

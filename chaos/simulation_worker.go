@@ -41,7 +41,7 @@ func ServeSimulation() {
 				seconds.Add(1)
 			}
 		}()
-		// Exit from inside the bubble, which would otherwise wait for the goroutines of killed nodes.
+		// Call os.Exit here, because synctest.Test would otherwise wait for the goroutines of killed nodes.
 		if err := simulate(t.Context(), text); err != nil {
 			fmt.Fprintln(os.Stderr, aborted+err.Error())
 			os.Exit(1)
@@ -53,7 +53,7 @@ func ServeSimulation() {
 	testing.Main(nil, []testing.InternalTest{test}, nil, nil)
 }
 
-// simulate runs the JSON-encoded simulatedMix in text and writes its report.
+// simulate decodes text as a JSON simulatedMix, runs the simulation, and writes its report.
 func simulate(ctx context.Context, text string) error {
 	var job simulatedMix
 	if err := json.Unmarshal([]byte(text), &job); err != nil {
@@ -109,7 +109,7 @@ func watchClock(seconds *atomic.Int64) {
 	}
 }
 
-// allWait reports whether no other goroutine is ready to run or in a system call.
+// allWait reports whether all other goroutines are blocked, that is, none is runnable or in a system call.
 func allWait() bool {
 	counts := []metrics.Sample{
 		{Name: "/sched/goroutines/runnable:goroutines"},
@@ -119,7 +119,7 @@ func allWait() bool {
 	return counts[0].Value.Uint64()+counts[1].Value.Uint64() == 0
 }
 
-// usedCPU returns the processor time of this process.
+// usedCPU returns the CPU time used by this process.
 func usedCPU() time.Duration {
 	var usage syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it fails only for wrong arguments

@@ -16,27 +16,28 @@ import (
 type accepted struct {
 	*history.Call
 	requested, at time.Duration
-	// shown is the last state that the API reported, or nil. ended is when a terminal status was first seen, or 0 if
-	// none was seen.
+	// shown is the last state reported by the API, or nil. ended is when the transfer was first seen in a terminal
+	// state, or 0 if it never was.
 	shown *history.Transfer
 	ended time.Duration
 	// deleted is set if the user deleted the transfer or may have. canceled is set if the user
 	// requested cancellation.
 	deleted, canceled bool
-	// missing is when the API first reported that the transfer does not exist, 0 for never.
+	// missing is when the API first reported the transfer as not found, or 0 if it never did.
 	missing time.Duration
 }
 
 // doomed reports whether a transfer is expected to fail.
 func (a *accepted) doomed() bool { return a.Size < 0 || a.Expect != "" }
 
-// mayHaveExpired reports whether the retention period can explain a missing record at the given time. Check S26
-// verifies that the transfer's group no longer needed the record.
+// mayHaveExpired reports whether the transfer's record could have been deleted by the given time because its retention
+// period expired. Check S26 separately verifies that the transfer's group no longer needed the record.
 func (a *accepted) mayHaveExpired(at time.Duration) bool {
 	return a.Retention > 0 && at >= a.requested+a.Retention
 }
 
-// acceptedTransfers returns all acknowledged transfers by id, with the observations about them.
+// acceptedTransfers returns all transfers whose creation was acknowledged, keyed by ID, along with what was observed
+// about each.
 func (v *view) acceptedTransfers() map[string]*accepted {
 	all := map[string]*accepted{}
 	for _, e := range v.Calls {
@@ -108,15 +109,15 @@ func allComplete(v *view) Result {
 	return r.of(judged, "transfers that had to complete")
 }
 
-// quarantineDeaths is the number of nodes that must die while owning a transfer before it may be quarantined.
+// quarantineDeaths is the number of times a transfer's owner must die before the transfer may be quarantined.
 const quarantineDeaths = 6
 
 // exitTime is the maximum delay between killing a node and recording its exit. A simulated node is disconnected
 // immediately, so other nodes may take over while its goroutines are still exiting.
 const exitTime = time.Second
 
-// rightlyQuarantined reports whether a transfer was quarantined after enough of its owners were killed. Nodes cannot
-// distinguish that case from a transfer that crashes them.
+// rightlyQuarantined reports whether a transfer was quarantined because enough nodes were killed while they owned it.
+// This is expected, since the cluster cannot tell such a transfer from one that causes the crashes.
 func (v *view) rightlyQuarantined(a *accepted) bool {
 	if a.shown.Code != "internal.quarantined" {
 		return false
@@ -153,8 +154,8 @@ func doomedFail(v *view) Result {
 	return r.of(judged, "transfers that cannot succeed")
 }
 
-// judgeable yields, in ID order, the observed transfers that the user neither canceled nor deleted before they
-// finished.
+// judgeable yields, in ID order, the transfers whose outcome can be checked. It skips those that were never observed,
+// and those that the user canceled or deleted before they finished.
 func (v *view) judgeable() iter.Seq2[string, *accepted] {
 	return func(yield func(string, *accepted) bool) {
 		for _, id := range slices.Sorted(maps.Keys(v.accepted)) {

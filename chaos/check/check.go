@@ -45,7 +45,8 @@ func (r *Result) violate(at time.Duration, subject, format string, args ...any) 
 	r.Violations = append(r.Violations, Violation{At: at, Subject: subject, Text: fmt.Sprintf(format, args...)})
 }
 
-// of records how many items were checked, and of what kind. If count is 0, the guarantee is reported as not judged.
+// of returns r with a note of how much was checked, such as "12 transfers". If count is 0, the guarantee is reported as
+// not checked.
 func (r Result) of(count int, things string) Result {
 	if count > 0 {
 		r.Judged = fmt.Sprintf("%d %s", count, things)

@@ -9,16 +9,17 @@ import (
 	"godwit/chaos/history"
 )
 
-// Goal is a cluster state that fault injection is meant to reach. Passing runs prove little if they never reach it.
+// Goal is a cluster state that fault injection is meant to trigger. A passing run proves little unless it reaches these
+// states.
 type Goal struct {
 	Name string
-	// Within is the number of mixed faults that is enough to reach the state many times, or 0 if only a specific
+	// Within is how many random faults should be more than enough to reach the state. It is 0 if only a specific
 	// scenario reaches it.
 	Within int
 	count  func(*view) int
 }
 
-// The names of the goals for retries and expiry.
+// Names of the coverage goals for retries and record expiry.
 const (
 	GoalRetried  = "a retried group runs its task"
 	GoalRejected = "the retry of a group is rejected"
@@ -64,14 +65,14 @@ func Reached(h *history.History, outcomes []Outcome) Coverage {
 	return c
 }
 
-// Add adds the coverage of another run.
+// Add merges in the coverage from another run.
 func (c Coverage) Add(other Coverage) {
 	for name, n := range other {
 		c[name] += n
 	}
 }
 
-// String returns a line for each goal.
+// String formats the coverage with one line per goal.
 func (c Coverage) String() string {
 	var b strings.Builder
 	for _, g := range Goals {
@@ -116,7 +117,7 @@ func revocations(v *view) (n int) {
 	return n
 }
 
-// survivals counts the processes that wrote a new lease after their previous one was revoked.
+// survivals counts how often a process outlived the revocation of its lease and went on to acquire a new one.
 func survivals(v *view) (n int) {
 	for node, writes := range v.leases {
 		for i := 1; i < len(writes); i++ {
@@ -129,7 +130,7 @@ func survivals(v *view) (n int) {
 	return n
 }
 
-// firstWrite returns when the lease's incarnation first wrote a lease record.
+// firstWrite returns when the node incarnation named in the given lease first wrote its lease.
 func (v *view) firstWrite(lease *history.Event) (at time.Duration) {
 	for _, e := range v.leases[idOf(lease.Store.Key)] {
 		if e.Store.Incarnation == lease.Store.Incarnation {
@@ -146,8 +147,8 @@ func lostReplies(v *view) int {
 	})
 }
 
-// takeoversIn returns a function that counts the records that changed owner in the given phase without a graceful
-// handoff.
+// takeoversIn returns a function that counts failovers in the given phase: records that were taken over from a node
+// that had not released its lease.
 func takeoversIn(phase string) func(*view) int {
 	return func(v *view) (n int) {
 		for _, writes := range v.written {

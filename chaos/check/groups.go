@@ -109,8 +109,8 @@ func terminalStays(v *view) Result {
 		case known == nil && (t.Status == "COMPLETED" || t.Status == "CANCELED"):
 			over[t.ID] = e
 		case known != nil && t.Final && known.Transfer.Status != t.Status:
-			// Check only at the end, because a node that was paused may briefly report a stale
-			// state.
+			// The status changed after the transfer had finished. This counts only in the final observation, because a
+			// node that was paused may briefly report a stale state.
 			r.violate(e.At, t.ID, "it is %s at the end, it was %s at %.3f s", t.Status, known.Transfer.Status, known.At.Seconds())
 		}
 	}

@@ -34,16 +34,16 @@ func withinStatedLimits(v *view) Result {
 	return r.of(len(v.Serves), "requests")
 }
 
-// heldByRoute reports whether a request reached the origin at the instant a broken route was repaired. Such requests
-// were sent earlier, and the simulated network delivers them all at once.
+// heldByRoute reports whether a request was held up by a network outage. The simulated network delivers all such
+// requests at the moment the outage ends, so they look like a burst although they were sent earlier.
 func (v *view) heldByRoute(request *history.Event) bool {
 	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool {
 		return e.Fault.Is(history.FaultNoRoute) && e.End == request.At
 	})
 }
 
-// startedAnew reports whether a node started between from and to while no other node was ready. Host limit leases are
-// not persisted, so such a node cannot account for earlier requests.
+// startedAnew reports whether a node started between from and to while no other node was ready. Rate limit state is not
+// persisted, so such a node does not know about earlier requests.
 func (v *view) startedAnew(from, to time.Duration) bool {
 	ready := map[string]bool{}
 	for _, e := range v.Processes {

@@ -12,7 +12,7 @@ import (
 const maxIdle = 20 * time.Second
 
 // nobodyIdles checks guarantee L8: no node stays idle for long while a slow node has transfers that could migrate. It
-// checks only the straggler phase, in which all transfers can migrate and no other fault can cause a delay.
+// applies only while a slow node is the sole fault and all transfers are able to migrate.
 func nobodyIdles(v *view) Result {
 	var r Result
 	phases := 0
@@ -46,8 +46,8 @@ func (v *view) nodesAliveAt(at time.Duration) []string {
 	return slices.Sorted(maps.Keys(alive))
 }
 
-// idlesBeside reports whether node stayed idle for longer than maxIdle during phase while the slow node was busy, and
-// if so, since when.
+// idlesBeside reports whether node was idle for longer than maxIdle during the given phase while the slow node was
+// busy. If so, it also returns when the idle period began.
 func (v *view) idlesBeside(node, slow string, phase *history.Event) (since time.Duration, found bool) {
 	owners := map[string]string{}
 	has := func(node string) bool { return slices.Contains(slices.Collect(maps.Values(owners)), node) }

@@ -90,7 +90,8 @@ func announcedOnce(v *view, end *history.Event) Result {
 			r.violate(e.At, d.Webhook, "attempt %d names other files than an earlier one", d.Attempt)
 		}
 	}
-	// An entry without a checksum can match several delivered files, so match the entries with checksums first.
+	// Match each file named in a webhook to a delivered file. Start with those that have a checksum, because an entry
+	// without one can match several files.
 	slices.SortStableFunc(named, func(a, b history.File) int { return len(b.CRC) - len(a.CRC) })
 	unnamed := slices.Clone(end.Inbox.Arrived)
 	for _, n := range named {

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// leaseValid is how long a lease is valid after its renewal starts. After leaseExpiry, another node may have taken
-	// over.
+	// leaseValid is how long a lease remains valid, measured from the start of its last renewal. leaseExpiry is how
+	// long other nodes must wait before taking over.
 	leaseValid  = 5 * time.Second
 	leaseExpiry = leaseValid * 3 / 2
 	// resend is how long after a fault TCP may still retransmit data that the fault delayed.
@@ -90,8 +90,8 @@ func writesFenced(v *view) Result {
 	return r.of(judged, "writes")
 }
 
-// endOf returns the write that ended an incarnation's lease by releasing, revoking or replacing it. It returns nil if
-// there is none.
+// endOf returns the write that released, revoked or replaced the lease with the given incarnation ID, or nil if there
+// is none.
 func (v *view) endOf(incarnation string) *history.Event {
 	for _, writes := range v.leases {
 		first := slices.IndexFunc(writes, func(e *history.Event) bool { return e.Store.Incarnation == incarnation })
@@ -107,7 +107,8 @@ func (v *view) endOf(incarnation string) *history.Event {
 	return nil
 }
 
-// holds reports whether node's lease was ever written with the given incarnation.
+// holds reports whether the given incarnation ID ever appeared in node's lease, that is, whether it is one of that
+// node's incarnations.
 func (v *view) holds(node, incarnation string) bool {
 	return slices.ContainsFunc(v.leases[node], func(e *history.Event) bool { return e.Store.Incarnation == incarnation })
 }

@@ -7,8 +7,8 @@ import (
 	"godwit/chaos/history"
 )
 
-// Recovery is the time after a node failure by which the other nodes must accept all new calls. A call may wait 10 s
-// for its shard, so this matches the 30 s that docs/failures.md specifies for a partitioned node.
+// Recovery is how soon after a node fails the remaining nodes must accept all new calls. Since a call may wait 10 s for
+// its shard, this corresponds to the 30 s that docs/failures.md specifies for a partitioned node.
 const Recovery = 20 * time.Second
 
 // othersTakeOver checks guarantee L5: soon after a node fails permanently, the other nodes accept all new transfers on

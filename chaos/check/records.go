@@ -9,7 +9,7 @@ import (
 	"godwit/chaos/history"
 )
 
-// view is a history with derived data that several checks share.
+// view wraps a history with derived data that is shared by several checks.
 type view struct {
 	*history.History
 	accepted map[string]*accepted
@@ -135,8 +135,8 @@ func (v *view) measuresOfBrokenNodes() []Measure {
 	return []Measure{still, back, moves}
 }
 
-// takeovers returns a duration in seconds for each transfer that node was running when it died: the
-// time until a later owner wrote the transfer's record.
+// takeovers returns the failover time in seconds for each transfer that node was running when it died. Failover ends
+// when the new owner writes the transfer's record.
 func (v *view) takeovers(node string, at time.Duration) (took []float64) {
 	for _, writes := range v.written {
 		next := slices.IndexFunc(writes, func(e *history.Event) bool { return e.At > at })

@@ -55,7 +55,8 @@ func memberRecordsKept(v *view) Result {
 	for _, e := range v.Deliveries {
 		d := e.Delivery
 		g := groups[d.Group]
-		// For other groups, the load generator may delete members before the task runs.
+		// Check only all-succeeded groups. The load generator may delete the members of other groups before their task
+		// runs.
 		if g == nil || !g.Group.AllSucceeded || taken[d.Group] {
 			continue
 		}
@@ -76,7 +77,7 @@ func rejectedRetries(v *view) int {
 	return count(v.Groups, func(e *history.Event) bool { return e.Group.RetryRejected })
 }
 
-// overdueMembers counts the members that a delivery reported after their retention period expired.
+// overdueMembers counts the group members that appeared in a webhook after their retention period had expired.
 func overdueMembers(v *view) int {
 	overdue := map[string]bool{}
 	for _, e := range v.Deliveries {

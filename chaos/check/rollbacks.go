@@ -12,17 +12,18 @@ func (v *view) faultActive(kind string, from, to time.Duration) bool {
 	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool { return e.Fault.Is(kind) && e.At <= to && from <= e.Until() })
 }
 
-// rolledBack reports whether a rollback or the recovery from it falls between from and to.
+// rolledBack reports whether a state store rollback, including the recovery from it, overlaps the interval between from
+// and to.
 func (v *view) rolledBack(from, to time.Duration) bool {
 	return v.faultActive(history.FaultRollback, from, to)
 }
 
-// lost reports whether a rollback may have undone a write between from and to.
+// lost reports whether a state store rollback may have undone a write made between from and to.
 func (v *view) lost(from, to time.Duration) bool { return v.rolledBack(from+history.ReplicaRest, to) }
 
-// forgotten reports whether a sync may have lost track of a file version that it copied. That is possible if the
-// version was never observed at the destination before its removal from the source, and a rollback may have undone the
-// plan to copy it.
+// forgotten reports whether a sync may have lost track of a file version that it copied. This can happen if the file
+// was removed from the source before it was seen at the destination, and a rollback may have erased the sync's record
+// of the copy.
 func (v *view) forgotten(sync, path string, version int) bool {
 	observed := slices.ContainsFunc(v.rounds, func(r *round) bool {
 		return r.ID == sync && r.source[path] == version && r.Files[path] == version

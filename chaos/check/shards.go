@@ -12,7 +12,8 @@ func workReturns(v *view) Result {
 	var r Result
 	repairs := 0
 	for _, f := range v.Faults {
-		// The harness creates new transfers only if all earlier ones finished.
+		// Skip the fault if no transfers were created after the repair. The harness creates them only if all earlier
+		// transfers have finished.
 		isOffer := func(e *history.Event) bool { return e.At >= f.End && e.Call.Op == "create" }
 		if !f.Fault.Permanent || !slices.ContainsFunc(v.Calls, isOffer) {
 			continue

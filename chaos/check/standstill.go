@@ -14,7 +14,7 @@ const maxStandstill = time.Minute
 // step is a point in time at which a job started, made progress or finished.
 type step struct {
 	at time.Duration
-	// due is set if further progress is expected after this step.
+	// due is set if the job is expected to make further progress after this point.
 	due bool
 }
 
@@ -97,7 +97,8 @@ func (v *view) transferSteps(broken []string) map[string][]step {
 			continue
 		}
 		steps[t.ID] = append(steps[t.ID], step{e.At, due})
-		// A queued transfer counts as making progress when a transfer ahead of it does.
+		// Waiting in a queue that is moving is not a stall. Credit this progress to the queued transfers on the same
+		// healthy node or in the same group.
 		for id, other := range last {
 			if other.Status != "QUEUED" || v.accepted[id] == nil {
 				continue

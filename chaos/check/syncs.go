@@ -49,12 +49,12 @@ type round struct {
 	*history.Sync
 	tree
 	at time.Duration
-	// before is the previous observation. For the first round, it has run number 0 and no files.
+	// before is the previous observation of the sync. For the first observation, it has run number 0 and no files.
 	before *history.Sync
 	// changes lists the file changes between the two observations.
 	changes []*history.Change
-	// revived holds the paths created by delayed requests. No precondition can prevent such a request from recreating a
-	// file that was deleted in the meantime.
+	// revived holds the paths of files that were created by a write request that arrived late. Such a request can bring
+	// back a file that has since been deleted, and a conditional write cannot prevent that.
 	revived map[string]bool
 	// rolledBack is set if the state store was rolled back since the previous observation.
 	rolledBack bool
@@ -105,7 +105,8 @@ func (t *tree) pathOf(s *history.Store) (path string, ok bool) {
 // ended reports whether the run processed all files.
 func (r *round) ended() bool { return r.Status == "COMPLETED" || r.Status == "INCOMPLETE" }
 
-// alone reports whether this is the only run since the previous observation and its source did not change while it ran.
+// alone reports whether all changes at the destination can be attributed to this run: it is the only run since the
+// previous observation, and the source did not change while it ran.
 func (r *round) alone() bool { return r.Run == r.before.Run+1 && len(r.changes) == 1 }
 
 // deleted returns the files removed from the destination since the previous observation.
@@ -245,7 +246,7 @@ func (r *round) hasRevivedFile() bool {
 	return false
 }
 
-// runOf identifies a run of a sync, or one of the parts in which the inbox reports a run.
+// runOf identifies a sync run. If the run is reported in several webhook events, part identifies one of them.
 type runOf struct {
 	sync         string
 	number, part int

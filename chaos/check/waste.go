@@ -8,8 +8,9 @@ import (
 	"godwit/chaos/history"
 )
 
-// spilled is the number of extra parts that an origin may serve per transfer even without faults. That data is lost in
-// the buffers of a connection that is closed mid-response because other connections fetched the rest.
+// spilled is the number of extra parts that a server may send per transfer even without faults. A transfer closes a
+// connection early once other connections have fetched the rest of its range, and whatever data was buffered in it is
+// wasted.
 const spilled = 1.6
 
 // fetched describes the load that a transfer put on its origin.
@@ -28,9 +29,10 @@ type fetched struct {
 // extra returns the number of bytes that were fetched more than once.
 func (f *fetched) extra() int64 { return max(f.bytes-f.Size, 0) }
 
-// explained returns how many extra bytes have a known cause.
+// explained returns how many bytes the transfer was allowed to download more than once, given the faults and pauses
+// that affected it.
 func (f *fetched) explained(run history.Run) int64 {
-	// A transfer may change owners without a fault, for example when a node joins.
+	// Count owner changes too, since they can happen without a fault, for example when a node joins.
 	causes := f.faults + f.pauses
 	if f.shown != nil {
 		causes = max(f.faults, int(f.shown.Epoch)-1) + f.pauses
@@ -99,8 +101,8 @@ func (v *view) unrouted(response *history.Event) int64 {
 	for _, f := range v.Faults {
 		interrupts := f.Fault.Is(history.FaultNoRoute) && response.At <= f.At && f.At < response.End
 		if interrupts && slices.Contains(f.Fault.Nodes, v.ownerAt(response.Serve.ID, response.At)) {
-			// A connection that outlasts the fault still delivers these bytes, so count only those that were requested
-			// again.
+			// If the connection survives the fault, these bytes are still delivered, so count only those that were
+			// requested again.
 			return v.servedAgain(response, offsetAt(response, f.At), offsetAt(response, f.End))
 		}
 	}
@@ -123,7 +125,7 @@ func (v *view) servedAgain(response *history.Event, from, to int64) (n int64) {
 	return min(n, to-from)
 }
 
-// ownerAt returns the owner in the last write of a transfer's record up to the given time, or "".
+// ownerAt returns the node that owned a transfer at the given time according to its record, or "" if there was none.
 func (v *view) ownerAt(id string, at time.Duration) (owner string) {
 	for _, e := range v.executedPuts("shards/") {
 		if idOf(e.Store.Key) == id && e.At <= at {

@@ -14,8 +14,8 @@ type Event struct {
 	// of the run. End is 0 if it equals At or the outcome was never known.
 	At  time.Duration `json:"at"`
 	End time.Duration `json:"end,omitempty"`
-	// Node is the node that acted or was affected, "" for the harness. Life numbers the processes
-	// that ran under that name, from 1; 0 means unknown.
+	// Node is the node that acted or was affected, or "" for the harness. Life identifies the node's process, starting
+	// at 1 and increasing with each restart; 0 means unknown.
 	Node string `json:"node,omitempty"`
 	Life int    `json:"life,omitempty"`
 
@@ -47,11 +47,12 @@ type Run struct {
 	Seed     uint64 `json:"seed"`
 	Nodes    int    `json:"nodes"`
 	Store    string `json:"store"`
-	// Waste is how many parts one transfer may fetch again per fault. Memory is the maximum resident
-	// memory of a node, in bytes.
+	// Waste is the number of parts that a transfer is allowed to download again after each fault. Memory is the limit
+	// on a node's resident memory, in bytes.
 	Waste  float64 `json:"waste"`
 	Memory int64   `json:"memory"`
-	// Drained is the number of bytes that a transfer may read and discard to keep its connections reusable.
+	// Drained is the number of extra bytes that a transfer is allowed to download because it drains unwanted responses
+	// in order to reuse their connections.
 	Drained int64 `json:"drained,omitempty"`
 	// Serialized is the transfer group whose members run one at a time.
 	Serialized string `json:"serialized"`
@@ -59,22 +60,22 @@ type Run struct {
 	// set or both are 0.
 	OriginConnections int `json:"originConnections,omitempty"`
 	OriginRate        int `json:"originRate,omitempty"`
-	// Simulated is set if the run uses virtual time. In that case, Event.Node of a destination request is the node that
-	// sent it. Otherwise it is the node that created the transfer or sync, because all later owners use that node's
-	// endpoint.
+	// Simulated is set if the run uses virtual time. It affects how requests to a destination are attributed. In a
+	// simulation, Event.Node is the node that sent the request. With real processes, it is the node that created the
+	// transfer or sync, because later owners keep using that node's endpoint.
 	Simulated bool `json:"simulated,omitempty"`
 }
 
 // Fault is an injected fault. It lasts from its event's At to its End, and is recorded when it is over.
 type Fault struct {
-	// Kind is the kind of the fault, such as "kill", "stop", "cut" or "store.unavailable". The
-	// kinds that checks treat specially have constants, such as FaultKill.
+	// Kind is the type of fault, such as "kill", "stop", "cut" or "store.unavailable". There are constants, such as
+	// FaultKill, for the kinds that checks treat specially.
 	Kind string `json:"kind"`
-	// Nodes are the affected nodes; empty for a fault of a server.
+	// Nodes lists the affected nodes. It is empty if the fault affects a server instead.
 	Nodes []string `json:"nodes,omitempty"`
 	// Detail is a human-readable description.
 	Detail string `json:"detail,omitempty"`
-	// Affected are the transfers that may have lost parts in flight.
+	// Affected lists the transfers that may have lost in-flight parts.
 	Affected []string `json:"struck,omitempty"`
 	// Graceful marks a fault that must not lose anything, such as a drain or a planned restart.
 	Graceful bool `json:"graceful,omitempty"`
@@ -90,12 +91,12 @@ type Fault struct {
 const (
 	// FaultKill kills a process without warning.
 	FaultKill = "kill"
-	// FaultMachine makes a machine disappear, so that connections to its address are not even
-	// refused.
+	// FaultMachine takes a machine offline, so that connections to it time out instead of being refused.
 	FaultMachine = "kill.machine"
 	// FaultRestart stops a node gracefully and starts it again.
 	FaultRestart = "restart"
-	// FaultRollback undoes the writes to the state store since the fault began. FaultRestore does so while no node runs.
+	// FaultRollback reverts all writes made to the state store since the fault began. FaultRestore does the same while
+	// all nodes are stopped.
 	FaultRollback = "rollback"
 	FaultRestore  = "rollback.stopped"
 	// FaultNoShare replaces a node's file root with an empty folder, as if the share were unmounted.
@@ -104,7 +105,8 @@ const (
 	FaultNoRoute = "broken.route"
 	// FaultSlow throttles the network link between a node and the origin.
 	FaultSlow = "link.slow"
-	// FaultStraggler is FaultSlow during a phase with no other faults, in which all transfers can migrate.
+	// FaultStraggler is like FaultSlow, but is injected when no other fault is active and all transfers are able to
+	// migrate.
 	FaultStraggler = "link.slow.alone"
 )
 
@@ -146,7 +148,7 @@ type Call struct {
 	ID string `json:"id,omitempty"`
 	// Outcome is OK, Refused if the response shows that the call had no effect, or Unknown.
 	Outcome Outcome `json:"outcome"`
-	// Code is the stable code of an error.
+	// Code is the stable error code, if the call failed.
 	Code string `json:"code,omitempty"`
 	// Status is the transfer's status in the response.
 	Status string `json:"status,omitempty"`
@@ -156,7 +158,7 @@ type Call struct {
 	Size  int64  `json:"size,omitempty"`
 	// PartSize is the part size of a created transfer, in bytes.
 	PartSize int64 `json:"partSize,omitempty"`
-	// Expect is the error code of a transfer that must fail, "" for any code.
+	// Expect is the expected error code for a transfer that must fail, or "" to accept any code.
 	Expect string `json:"expect,omitempty"`
 	// Whole is set if the origin does not support ranges, so that each interruption restarts the
 	// download.
@@ -193,11 +195,11 @@ type Store struct {
 	IfSource string `json:"ifSource,omitempty"`
 	ETag     string `json:"etag,omitempty"`
 	Size     int64  `json:"size,omitempty"`
-	// Status is the store's response status, 0 if the request did not reach the store. Told is the
-	// status that the node received, 0 if it got no response.
+	// Status is the HTTP status returned by the store, or 0 if the request did not reach it. Told is the status that
+	// the proxy returned to the node, or 0 if there was no response.
 	Status int `json:"status,omitempty"`
 	Told   int `json:"told,omitempty"`
-	// Fault is the fault that the proxy injected, "" for none.
+	// Fault is the fault injected by the proxy, if any.
 	Fault string `json:"fault,omitempty"`
 	// The following fields describe the record in the request body. Phase is the phase of a transfer, sync or batch,
 	// and Released is set if the owner is releasing the record.
@@ -234,7 +236,7 @@ const (
 	LeasePrefix = "nodes/"
 )
 
-// Executed reports whether the store executed the request.
+// Executed reports whether the request was executed by the store.
 func (s *Store) Executed() bool { return s.Status/100 == 2 }
 
 // Serve is a response sent by an origin.
@@ -245,13 +247,13 @@ type Serve struct {
 	// Bytes is the number of bytes sent.
 	Bytes  int64 `json:"bytes"`
 	Status int   `json:"status"`
-	// Fault is the fault that the origin injected, "" for none.
+	// Fault is the fault injected by the origin server, if any.
 	Fault string `json:"fault,omitempty"`
 }
 
 // Delivery is a webhook request as recorded by the receiver.
 type Delivery struct {
-	// Group is the completion group or the sync that is reported. Run is the number of a sync's run.
+	// Group is the completion group or sync that the webhook is about. For a sync, Run is the run number.
 	Group   string `json:"group"`
 	Run     int    `json:"run,omitempty"`
 	Webhook string `json:"webhook"`
@@ -260,11 +262,11 @@ type Delivery struct {
 	Finished string `json:"finished,omitempty"`
 	// Reply is "taken", "refused" or "dropped" (accepted without a response).
 	Reply string `json:"reply"`
-	// Wrong describes a defect of the delivery, "" for none.
+	// Wrong describes what was wrong with the delivery, if anything.
 	Wrong string `json:"wrong,omitempty"`
 	// Members are the member states that the webhook reports.
 	Members map[string]string `json:"members,omitempty"`
-	// Missing lists the members that the webhook reports without a record.
+	// Missing lists the members that, according to the webhook, have no record.
 	Missing []string `json:"missing,omitempty"`
 	// Files lists the delivered files in an inbox event. Part is the event's sequence number within its run.
 	Files []File `json:"files,omitempty"`
@@ -274,7 +276,7 @@ type Delivery struct {
 // Look is an observation of a transfer's destination.
 type Look struct {
 	ID string `json:"id"`
-	// There is set if the destination exists. Size, Generation and Wrong then describe it.
+	// There is set if the destination exists. Size, Generation and Wrong are valid only in that case.
 	There      bool   `json:"there"`
 	Size       int64  `json:"size,omitempty"`
 	Generation int    `json:"generation,omitempty"`
@@ -283,7 +285,7 @@ type Look struct {
 	Final bool `json:"final,omitempty"`
 }
 
-// Sweep is a scan of the file root for leftovers after all jobs finish.
+// Sweep is the result of scanning the file root for leftover temporary files after all jobs have finished.
 type Sweep struct {
 	// Leftovers are the paths of temporary files that no transfer needs.
 	Leftovers []string `json:"leftovers,omitempty"`
@@ -304,7 +306,7 @@ type Transfer struct {
 	Generation uint64 `json:"generation,omitempty"`
 	Done       int64  `json:"done,omitempty"`
 	Code       string `json:"code,omitempty"`
-	// Held is set if the transfer waits for its user to start or resume it.
+	// Held is set if the transfer is waiting for the user to start or resume it.
 	Held bool `json:"held,omitempty"`
 	// Final marks the last observation, at the end of the run.
 	Final bool `json:"final,omitempty"`
@@ -330,13 +332,13 @@ type Group struct {
 	Expired bool `json:"expired,omitempty"`
 }
 
-// Finding is an observation of the harness that fits no other kind of event, such as a log line.
+// Finding is a miscellaneous observation made by the harness, such as a log line.
 type Finding struct {
 	Text string `json:"text"`
 	// Wrong is set if the finding violates a guarantee.
 	Wrong bool `json:"wrong,omitempty"`
 }
 
-// ReplicaRest is the duration of the last phase of a [FaultRollback], in which the new replica stays in sync with the
-// store. Without it, back-to-back rollbacks could undo every write.
+// ReplicaRest is how long the state store's replica stays up to date after a [FaultRollback] before it may lag again.
+// Without this pause, back-to-back rollbacks could undo every write.
 const ReplicaRest = 2 * time.Second

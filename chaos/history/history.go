@@ -21,7 +21,7 @@ type History struct {
 	lives map[string][]Life
 }
 
-// Life describes one process of a node, from start to exit.
+// Life describes the lifetime of a single node process, from start to exit.
 type Life struct {
 	Node string
 	// Number counts the node's processes, starting at 1.
@@ -94,7 +94,7 @@ func (h *History) file(e *Event) {
 	}
 }
 
-// live builds the Life values from the process events.
+// live populates h.lives from the process start and exit events.
 func (h *History) live() {
 	end := h.End()
 	for _, e := range h.Processes {

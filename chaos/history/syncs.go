@@ -48,7 +48,7 @@ type Counts struct {
 	New, Changed, Repaired, Adopted, Unchanged, Deleted, Skipped, Vanished, Failed, Extra int
 }
 
-// Access records that the API returned a transfer or sync to a client with a namespace's token.
+// Access records that the API returned a transfer or sync to a client using a namespace-scoped token.
 type Access struct {
 	Namespace string `json:"namespace"`
 	// What is the ID of the transfer or sync, and Of is the namespace that created it.

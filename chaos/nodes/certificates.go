@@ -17,23 +17,23 @@ import (
 )
 
 const (
-	// longValidity is longer than any run or clock skew.
+	// longValidity is a certificate lifetime that exceeds any test run or clock skew.
 	longValidity = 365 * 24 * time.Hour
-	// backdating lets a node whose clock is behind accept a new certificate.
+	// backdating is how far certificates are backdated, so that a node with a slow clock accepts them.
 	backdating = 2 * time.Hour
 	// shortValidity gives a node just enough time to load a certificate before it expires.
 	shortValidity = 2 * time.Second
 )
 
-// authority is the CA of a cluster with TLS. All its certificates have the same key, so that a node
-// never reads a certificate and a key that do not match.
+// authority is the CA for a test cluster that uses TLS. All certificates share one key, so that a node never reads a
+// mismatched certificate and key during a renewal.
 type authority struct {
 	folder string
 	key    ed25519.PrivateKey
 	root   *x509.Certificate
 }
 
-// newAuthority writes the certificate of a new CA and its key into a folder.
+// newAuthority creates a CA and writes its certificate and key to folder.
 func newAuthority(folder string) (*authority, error) {
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {

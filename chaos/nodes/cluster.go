@@ -32,17 +32,16 @@ const StartTimeout = 90 * time.Second
 type Options struct {
 	// Binary is the path of the godwit binary.
 	Binary string
-	// Folder holds everything that nodes and harness write.
+	// Folder holds all files written by the nodes and the harness.
 	Folder string
 	// Nodes is the number of nodes, which are named n1, n2 and so on.
 	Nodes int
-	// Store returns the state store URL for the node with the given number, and the environment
-	// needed to reach the store. Each node may have its own route, which can be disturbed
-	// separately.
+	// Store returns the state store URL for the node with the given number, and the environment needed to reach the
+	// store. Each node may use a different address, so that faults can be injected per node.
 	Store func(number int) (url string, env []string)
 	// Hosts holds the per-host limits. They apply only to simulated nodes.
 	Hosts map[string]config.HostLimits
-	// Sleepers maps the names of commands that only sleep to their durations.
+	// Sleepers defines commands that do nothing but sleep. It maps each command name to its duration.
 	Sleepers map[string]time.Duration
 	// Commands holds additional commands. Simulated nodes cannot run them.
 	Commands map[string]subprocess.Config
@@ -53,7 +52,7 @@ type Options struct {
 	TLS bool
 	// Token is the API's root token; "" disables authentication.
 	Token string
-	// Seed makes the decisions repeatable. It does not control the behavior of the processes.
+	// Seed makes the harness's random choices repeatable. It does not affect the behavior of the node processes.
 	Seed uint64
 	// Driver runs the nodes; nil runs them on loopback.
 	Driver Driver
@@ -63,12 +62,11 @@ type Options struct {
 	Logf func(format string, args ...any)
 }
 
-// Cluster is a set of nodes with a common store. Its methods are safe for concurrent
-// use.
+// Cluster is a set of nodes that share a state store. Its methods are safe for concurrent use.
 type Cluster struct {
 	opts Options
 	http *http.Client
-	// authority and tls, the harness's client configuration, are nil without TLS.
+	// authority is the cluster's CA, and tls is the harness's client configuration. Both are nil if TLS is disabled.
 	authority *authority
 	tls       *tls.Config
 
@@ -142,8 +140,7 @@ func (c *Cluster) tokenFile() string { return filepath.Join(c.opts.Folder, "api.
 
 func (c *Cluster) keyFile() string { return filepath.Join(c.opts.Folder, "secrets.key") }
 
-// Add creates another node, which the caller starts. Running nodes do not know the new node until
-// it joins them.
+// Add creates a new node without starting it. The running nodes learn about it only when it joins the cluster.
 func (c *Cluster) Add() (*Node, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -178,7 +175,8 @@ func (c *Cluster) Add() (*Node, error) {
 		return nil, err
 	}
 	c.nodes = append(c.nodes, n)
-	// The initial nodes all know each other's addresses.
+	// Update the configuration of the nodes that have not started yet, so that the initial nodes all know each other's
+	// addresses.
 	for _, other := range c.nodes {
 		if other.Process() == nil {
 			other.config = c.config(other)
@@ -225,7 +223,7 @@ func (c *Cluster) config(n *Node) config.Config {
 	return cfg
 }
 
-// Each calls do for the nodes concurrently.
+// Each calls do concurrently for each node.
 func (c *Cluster) Each(ctx context.Context, nodes []*Node, do func(*Node, context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
@@ -257,7 +255,7 @@ func (c *Cluster) Nodes() []*Node {
 	return slices.Clone(c.nodes)
 }
 
-// Node returns the node of that name, or nil.
+// Node returns the node with the given name, or nil.
 func (c *Cluster) Node(name string) *Node {
 	for _, n := range c.Nodes() {
 		if n.Name == name {

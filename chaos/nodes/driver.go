@@ -9,8 +9,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// Running is one process of a node, from its start to its exit, under any driver. [Process]
-// implements it.
+// Running is a handle to a node's process, independent of the driver that started it. [Process] implements it.
 type Running interface {
 	// Kill stops the node abruptly, like a power failure, and waits until it exits.
 	Kill()
@@ -33,10 +32,10 @@ type Driver interface {
 	Prefix() string
 	// Launch starts the node with the given number. log receives its output.
 	Launch(number int, log *os.File, setup Setup) (Running, error)
-	// Listen opens a port of the harness, which all nodes reach. Port 0 selects a port that can be
-	// opened again after it was closed.
+	// Listen opens a harness port that all nodes can reach. If port is 0, it picks one that can be reopened after it is
+	// closed.
 	Listen(port int) (net.Listener, error)
-	// Dial connects the harness to a node or to one of its own ports.
+	// Dial opens a connection from the harness to a node or to one of the harness's own ports.
 	Dial(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
@@ -76,7 +75,7 @@ func (Loopback) Dial(ctx context.Context, network, addr string) (net.Conn, error
 	return new(net.Dialer).DialContext(ctx, network, addr)
 }
 
-// listen opens a TCP port on this machine.
+// listen opens a TCP listener on this machine.
 func listen(host string, port int) (net.Listener, error) {
 	if port == 0 {
 		port = webtest.FreePorts(1)

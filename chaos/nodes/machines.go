@@ -14,7 +14,7 @@ const (
 	Unmounted ShareFault = iota + 1
 	// Frozen replaces the share with a file system that does not respond.
 	Frozen
-	// ReadOnly remounts the share read-only.
+	// ReadOnly remounts the shared folder read-only.
 	ReadOnly
 )
 
@@ -23,7 +23,7 @@ const largestPacket = 1300
 
 // Machines is a driver that can inject file system and network faults into a running node's machine.
 type Machines interface {
-	// CanBreak returns an error if a prerequisite of the other methods is missing.
+	// CanBreak returns an error if this machine lacks something needed to inject the faults.
 	CanBreak() error
 	// BreakShare replaces the file root for one node.
 	BreakShare(ctx context.Context, n *Node, how ShareFault) (Repair, error)

@@ -24,7 +24,7 @@ type Member struct {
 	Warnings   []string `json:"warnings"`
 }
 
-// maxAnswer limits the size of a response that is read into memory, in bytes.
+// maxAnswer is the maximum size in bytes of a response that is read into memory.
 const maxAnswer = 8 << 20
 
 // Members returns the members that the node reports, by name.

@@ -38,7 +38,7 @@ type Network struct {
 	rules map[int]map[int]rule
 }
 
-// rule drops a percentage of the packets from an address.
+// rule drops a percentage of the packets sent from a given address.
 type rule struct {
 	from    string
 	percent int
@@ -166,7 +166,7 @@ func (n *Network) Unplug(ctx context.Context, number int) (func(context.Context)
 	return func(ctx context.Context) error { return set(ctx, "up") }, set(ctx, "down")
 }
 
-// drop adds a rule to a node.
+// drop adds a packet drop rule to a node.
 func (n *Network) drop(ctx context.Context, to int, r rule) (func(context.Context) error, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -197,7 +197,7 @@ func (n *Network) apply(ctx context.Context, to int) error {
 	return n.nft(ctx, to, script)
 }
 
-// nft runs a script in the namespace of a node.
+// nft runs an nftables script in a node's network namespace.
 func (n *Network) nft(ctx context.Context, number int, script string) error {
 	return commandWith(ctx, strings.NewReader(script), append(n.command(number), "nft", "-f", "-")...)
 }

@@ -45,8 +45,8 @@ func (n *Network) BreakShare(ctx context.Context, node *Node, how ShareFault) (R
 	case ReadOnly:
 		return unmount, command(ctx, append(mount, "-o", "bind,ro", root, root)...)
 	}
-	// Calls into a FUSE file system block until its server responds, and nothing ever reads this device. The calls fail
-	// when the device is closed, so they are released even if the harness is killed.
+	// Operations on a FUSE file system block until its server responds, and nothing reads this device, so they hang.
+	// They fail once the device is closed, so they are unblocked even if the harness is killed.
 	device, err := os.OpenFile(fuseDevice, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err

@@ -23,12 +23,11 @@ import (
 // Glance is the interval at which the harness polls a node.
 const Glance = 20 * time.Millisecond
 
-// tailLines is the number of log lines shown for a failure.
+// tailLines is the number of log lines to show after a failure.
 const tailLines = 60
 
-// Node is one member of a cluster, dead or alive. Each process that runs the node is called a life.
-// The node's name and addresses stay the same across lives. Its methods are safe for concurrent
-// use.
+// Node is a cluster member, whether or not it is running. Its name and addresses stay the same across restarts; each of
+// its processes is called a life. Its methods are safe for concurrent use.
 type Node struct {
 	Name string
 	// Number is the node's index, starting at 1.
@@ -58,7 +57,8 @@ type Node struct {
 	ahead  time.Duration // clock offset for the next start
 	lives  int
 	paused bool
-	// wanted is set if the harness stopped the current process. excused is set if the node may exit before it is ready.
+	// wanted is set if the harness stopped the current process on purpose. excused is set if the node is allowed to
+	// exit during startup.
 	wanted, excused bool
 }
 
@@ -76,7 +76,7 @@ func (n *Node) NewClient(cfg client.Config) (*client.Client, error) {
 	return client.New(cfg)
 }
 
-// Shun permanently excludes the node from [Cluster.Live], as a load balancer would a broken server.
+// Shun permanently excludes the node from [Cluster.Live], like a load balancer removing a broken server.
 func (n *Node) Shun() { n.shunned.Store(true) }
 
 // Start starts the node and waits until it is ready.
@@ -98,7 +98,7 @@ func (n *Node) Restart(ctx context.Context, fresh bool) error {
 	return n.Start(ctx)
 }
 
-// Revive is like Restart, but allows the node to exit because faults prevent its start.
+// Revive is like Restart, but tolerates the node exiting during startup because of an active fault.
 func (n *Node) Revive(ctx context.Context, fresh bool) error {
 	n.excuse(true)
 	defer n.excuse(false)
@@ -174,7 +174,7 @@ func (n *Node) SetBinary(path string) {
 	n.binary = path
 }
 
-// SetClock sets [Setup.Ahead] for the next start.
+// SetClock sets the node's clock offset, [Setup.Ahead], for its next start.
 func (n *Node) SetClock(ahead time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -297,7 +297,7 @@ func (n *Node) Tail() string {
 	return fmt.Sprintf("the end of %s:\n%s", n.Log, bytes.Join(lines[max(len(lines)-tailLines, 0):], nil))
 }
 
-// LastWords returns the error message with which the node exited, or "".
+// LastWords returns the error message that the node printed when it exited, or "".
 func (n *Node) LastWords() string {
 	tail := n.Tail()
 	life := tail[strings.LastIndex(tail, "\nlife ")+1:]

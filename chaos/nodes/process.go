@@ -55,8 +55,8 @@ func (o *output) Write(p []byte) (int, error) {
 	return o.buf.Write(p)
 }
 
-// find returns the text so far. Unless the text contains want, it also returns a channel that is
-// closed at the next write.
+// find returns the output so far. If the output does not contain want, it also returns a channel that is closed on the
+// next write.
 func (o *output) find(want string) (text string, more <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -130,7 +130,7 @@ func (p *Process) AwaitStdout(ctx context.Context, want string) error {
 	return p.await(ctx, &p.stdout, want)
 }
 
-// AwaitStderr is AwaitStdout for standard error.
+// AwaitStderr is like AwaitStdout, but for standard error.
 func (p *Process) AwaitStderr(ctx context.Context, want string) error {
 	return p.await(ctx, &p.stderr, want)
 }
@@ -144,7 +144,8 @@ func (p *Process) await(ctx context.Context, o *output, want string) error {
 		select {
 		case <-more:
 		case <-p.done:
-			// All output was collected before done was closed.
+			// Check once more, since the text may have been printed just before the process exited. All output is
+			// collected by now.
 			if text, more = o.find(want); more == nil {
 				return nil
 			}

@@ -15,7 +15,8 @@ import (
 // Setup holds the settings for starting a node's process.
 type Setup struct {
 	Binary string
-	// Config holds the node's settings. A real process receives only those that args converts to flags.
+	// Config holds the node's settings. A real process receives only the settings that the args method converts to
+	// flags.
 	Config config.Config
 	// Env holds additional environment variables.
 	Env []string

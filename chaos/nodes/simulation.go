@@ -24,13 +24,14 @@ import (
 const (
 	// simulatedHarness is the address of the harness.
 	simulatedHarness = "10.0.0.1"
-	// SimulatedS3 must be the AWS_ENDPOINT_URL of a process that runs a [Simulation]. All nodes share
-	// that environment, so each one is redirected from here to the endpoint in its own [Setup].
+	// SimulatedS3 is the value that AWS_ENDPOINT_URL must have in a process that runs a [Simulation]. Since all
+	// simulated nodes share the environment, each node's requests to this address are redirected to the endpoint in its
+	// own [Setup].
 	SimulatedS3 = "http://10.0.0.2:9000"
 	// spareDisk is the free disk space in bytes below which simulated nodes stop writing.
 	spareDisk = 1 << 20
-	// Only one in probeEvery node starts probes the state store, because the probe dominates the cost of a short-lived
-	// node.
+	// probeEvery makes only one in this many simulated node starts run the startup check of the state store. That check
+	// would otherwise dominate the cost of a short-lived node.
 	probeEvery = 16
 )
 
@@ -49,7 +50,7 @@ type Simulation struct {
 	harness      *clustertest.Host
 	tuning       Tuning
 	nodes, lives atomic.Int64
-	// peerWrites counts the writes on connections that nodes dialed to each other.
+	// peerWrites counts the writes on connections between nodes.
 	peerWrites atomic.Int64
 
 	// misdirected maps dialed addresses to the addresses that they actually reach.
@@ -163,7 +164,8 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 	cfg.Host = p
 	p.commands = cfg.Commands
 	cfg.Logger = slog.New(slog.NewJSONHandler(own, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	// Skip the probe if the clock is wrong: it would reject the node, as S3 would, while other state stores accept it.
+	// Also skip the state store probe if the node's clock is skewed. Like real S3, the probe would reject such a node,
+	// although other state stores accept it.
 	cfg.StoreProbed = s.lives.Add(1)%probeEvery != 1 || setup.Ahead != 0
 	cfg.MinFreeDisk = spareDisk
 	cfg.Slots = s.tuning.Slots

@@ -21,7 +21,7 @@ type call struct {
 	node string
 	r    *http.Request
 	seen history.Store
-	// began and answered are relative to the start of the run.
+	// began and answered are the request and response times, relative to the start of the run.
 	began, answered time.Duration
 }
 
@@ -73,8 +73,8 @@ func operation(r *http.Request, key string) string {
 	return strings.ToLower(r.Method)
 }
 
-// whole reports whether the proxy reads the bodies of a call into memory to inspect them, which it
-// does only for small bodies.
+// whole reports whether the proxy buffers the request and response bodies in order to inspect them. It does so only for
+// operations with small bodies.
 func (c *call) whole() bool {
 	switch c.seen.Op {
 	case "put", "get":
@@ -130,7 +130,8 @@ func (c *call) noteLease(body []byte) {
 	}
 	c.seen.Incarnation = lease.GetIncarnation()
 	c.seen.Released = lease.GetReleased()
-	// A statestore.ProbeLease, whose incarnation is its name, is created as revoked and belongs to no node.
+	// Ignore a statestore.ProbeLease, which belongs to no node and is created already revoked. It can be recognized by
+	// its incarnation ID being equal to its name.
 	c.seen.Revoked = lease.GetRevokedBy() != "" && lease.GetIncarnation() != lease.GetNode()
 	c.seen.PortRefused = lease.GetPortRefused()
 }

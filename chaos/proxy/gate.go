@@ -23,7 +23,8 @@ type gate struct {
 	mu    sync.Mutex // guards the fields below
 	how   Cut
 	conns map[*conn]bool
-	// healed is closed when the gate leaves the Silent state.
+	// healed is closed when traffic is allowed again after being silently blocked, which wakes the connections that
+	// were waiting.
 	healed chan struct{}
 	// listener is nil while connections are refused.
 	listener net.Listener
@@ -32,10 +33,10 @@ type gate struct {
 	closed   chan struct{}
 }
 
-// Listen opens a port. Port 0 selects one that can be opened again after it was closed.
+// Listen opens a port. If port is 0, it picks one that can be reopened after it is closed.
 type Listen func(port int) (net.Listener, error)
 
-// newGate starts serving on a new port.
+// newGate opens a new port and starts serving on it.
 func newGate(listen Listen, serve http.HandlerFunc) (*gate, error) {
 	g := &gate{
 		listen:   listen,
@@ -104,7 +105,7 @@ func (g *gate) close() error {
 	return errors.Join(err, g.server.Close())
 }
 
-// set cuts or restores the connections.
+// set cuts or restores the node's connections.
 func (g *gate) set(how Cut) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -156,7 +157,7 @@ func (g *gate) forget(c *conn) {
 	delete(g.conns, c)
 }
 
-// conn is a connection through a gate.
+// conn is a connection accepted by a gate, which can block or reset it.
 type conn struct {
 	net.Conn
 	gate *gate

@@ -36,7 +36,7 @@ type Options struct {
 	Seed uint64
 	// Clock returns the time since the run started. If it is nil, time is measured from the call to New.
 	Clock func() time.Duration
-	// Life returns the number of a node's current process, from 1; nil means unknown.
+	// Life returns the sequence number of a node's current process, starting at 1. It may be nil if that is unknown.
 	Life func(node string) int
 	// Record is called for each call, possibly concurrently. It may be nil.
 	Record func(history.Event)
@@ -53,7 +53,8 @@ type Proxy struct {
 	dice  *rand.Rand
 	rules []*live
 	gates map[string]*gate
-	// kept holds the requests to replay, by object key.
+	// kept holds copies of earlier PUT requests, by object key. The Duplicate action replays them after the next write
+	// to that key.
 	kept map[string][]copied
 }
 
@@ -111,7 +112,7 @@ func (p *Proxy) Listen(node string, listen Listen) (string, error) {
 	return "http://" + g.addr.String(), nil
 }
 
-// Cut is the state of all connections of a node.
+// Cut is the network state of a node's connections to the proxy.
 type Cut string
 
 const (
@@ -119,9 +120,8 @@ const (
 	Open Cut = "open"
 	// Refused resets existing connections and refuses new ones.
 	Refused Cut = "refused"
-	// Silent blocks all traffic in both directions without an error. Data in transit arrives when
-	// the state is Open again, as after a cut cable is repaired. New connections succeed but get no
-	// response.
+	// Silent blocks all traffic in both directions without reporting an error, like an unplugged cable. Data in transit
+	// is delivered once the state returns to Open. New connections succeed but get no response.
 	Silent Cut = "silent"
 )
 

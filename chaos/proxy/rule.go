@@ -12,7 +12,7 @@ import (
 // Scope distinguishes records of the state store from all other objects.
 type Scope string
 
-// Scopes. The empty Scope matches both.
+// Possible scopes. The empty Scope matches both state records and other objects.
 const (
 	State Scope = "state"
 	Data  Scope = "data"
@@ -37,16 +37,16 @@ const (
 	Hang Action = "hang"
 	// Truncate forwards the call and ends the response in the middle of its body.
 	Truncate Action = "truncate"
-	// Duplicate forwards the call and responds normally. If the call is a PUT, the proxy later
-	// sends it to the server a second time, as soon as another call has written the same key.
+	// Duplicate forwards the call and responds normally. If the call is a PUT, the proxy replays it as soon as another
+	// call has written the same key.
 	Duplicate Action = "duplicate"
 )
 
 // Rule selects calls and the fault to inject into them. Its zero value matches all calls and
 // changes nothing.
 type Rule struct {
-	// Node is the node whose calls match, "" for all. Ops are the matching operations, named as in
-	// history.Store; empty for all.
+	// Node restricts the rule to calls from one node; "" matches all nodes. Ops restricts it to the given operations,
+	// named as in history.Store; an empty list matches all.
 	Node  string
 	Ops   []string
 	Scope Scope
@@ -56,8 +56,8 @@ type Rule struct {
 	// the probability of the fault for a matching call; 0 means always.
 	Nth    int
 	Chance float64
-	// Limit is how many matching calls per second pass without the fault. If Limit is 0, no call is
-	// exempt.
+	// Limit simulates rate limiting: the first Limit matching calls per second pass, and only the rest get the fault.
+	// If it is 0, no call is exempt.
 	Limit int
 
 	Do Action
@@ -68,8 +68,8 @@ type Rule struct {
 	Code   string
 	// Delay is the time before a call is forwarded.
 	Delay Delay
-	// Then is called when the fault occurs: after the server's response, if the call is forwarded,
-	// and before the client's response. The call is blocked while Then runs.
+	// Then is called when the fault is injected, after any response from the server but before the client gets its
+	// response. The call is blocked until Then returns.
 	Then func()
 }
 
@@ -85,11 +85,12 @@ func (d Delay) at(random float64) time.Duration {
 type live struct {
 	Rule
 	matched int
-	// limiter is nil without a Limit.
+	// limiter is nil unless the rule has a Limit.
 	limiter *rate.Limiter
 }
 
-// applies counts a call if it matches, and reports whether the fault applies. chance is in [0, 1).
+// applies reports whether the rule's fault should be injected into a call, and counts the call if it matches. chance is
+// a random number in [0, 1).
 func (l *live) applies(c *call, chance float64) bool {
 	if (l.Node != "" && l.Node != c.node) || (len(l.Ops) > 0 && !slices.Contains(l.Ops, c.seen.Op)) || (l.Scope != "" && (l.Scope == State) != c.seen.Record) {
 		return false

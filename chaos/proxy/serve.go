@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// serverTimeout bounds one request to the server.
+	// serverTimeout is the timeout for a single request to the server.
 	serverTimeout = 2 * time.Minute
-	// maxWhole limits the size of a body that is held in memory, in bytes. The largest such body is
-	// a part.
+	// maxWhole is the maximum size in bytes of a body that is buffered in memory. The largest such bodies are the parts
+	// of multipart uploads.
 	maxWhole = 64 << 20
 )
 
@@ -79,7 +79,7 @@ func (p *Proxy) tell(w http.ResponseWriter, c *call, rule *Rule, a answer) {
 	send(w, c, a)
 }
 
-// refuse returns the error response of a rule.
+// refuse returns the error response that a rule specifies.
 func refuse(rule *Rule) answer {
 	status, code := rule.refusal()
 	var text bytes.Buffer
@@ -197,7 +197,7 @@ func (p *Proxy) ask(r *http.Request, body io.Reader) (answer, error) {
 	return answer{status: resp.StatusCode, header: resp.Header, stream: &ending{resp.Body, cancel}}, nil
 }
 
-// ending is a body that cancels its context when it is closed.
+// ending is a body that cancels a context when it is closed.
 type ending struct {
 	io.ReadCloser
 	cancel context.CancelFunc
@@ -214,9 +214,8 @@ type copied struct {
 	body []byte
 }
 
-// repeat implements the action Duplicate. It keeps a copy of the request if the rule says to replay
-// it. If the request has written a key, repeat also replays the copies that were kept earlier for
-// that key.
+// repeat implements the Duplicate action. If rule calls for it, repeat saves a copy of the request to replay later. If
+// the request wrote an object, repeat also replays any earlier requests saved for the same key.
 func (p *Proxy) repeat(c *call, rule *Rule, body []byte, a answer) {
 	var due []copied
 	p.mu.Lock()

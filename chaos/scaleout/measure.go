@@ -25,7 +25,8 @@ const (
 	settleTime   = 10 * time.Second
 	pollInterval = 100 * time.Millisecond
 	syncName     = "files"
-	// connectionsPerNode is each node's share of the default per-server connection limit in an eight-node cluster.
+	// connectionsPerNode is the per-server connection limit for each node. It equals one node's share of the default
+	// limit in an eight-node cluster.
 	connectionsPerNode = 4
 )
 
@@ -33,18 +34,19 @@ const (
 type Result struct {
 	// Ideal is the time needed at full link utilization, and Took is the time that the cluster took.
 	Ideal, Took time.Duration
-	// Sent holds the number of content bytes that each node fetched.
+	// Sent holds the number of content bytes sent to each node.
 	Sent []int64
-	// Fetched is the sum of Sent as a multiple of the size of the files.
+	// Fetched is the ratio of bytes downloaded to the total size of the files. A value above 1 means that some data was
+	// downloaded more than once.
 	Fetched float64
-	// StoreRequests counts the requests of all nodes to the state store.
+	// StoreRequests is the total number of state store requests made by all nodes.
 	StoreRequests int64
 }
 
 // Efficiency returns the fraction of the total link capacity that was used.
 func (r Result) Efficiency() float64 { return r.Ideal.Seconds() / r.Took.Seconds() }
 
-// Stage is a cluster with the servers for one case.
+// Stage holds the cluster and the servers needed to run one Case.
 type Stage struct {
 	Case
 	cluster *nodes.Cluster
@@ -179,8 +181,8 @@ func (s *Stage) transfer(scheme, name string) *pb.Transfer {
 	}
 }
 
-// download downloads all files and waits for them. The transfers have explicit IDs, as with a URL list, so they are
-// placed by hash.
+// download downloads all files and waits for them to finish. The transfers have explicit IDs, as they do for a URL
+// list, so they are assigned to nodes by hash.
 func (s *Stage) download(ctx context.Context, c *client.Client) error {
 	var creations errgroup.Group
 	creations.SetLimit(4 * len(s.Rates))

@@ -34,7 +34,8 @@ type Case struct {
 	Work  Work
 }
 
-// EqualNodes returns cases that ideally take about 50 s on an even number of nodes.
+// EqualNodes returns cases in which all nodes have the same bandwidth. With an even number of nodes, each ideally takes
+// about 50 s.
 func EqualNodes(nodes int) []Case {
 	rates := repeat(nodes, mib/2)
 	mixedSizes := mixed(375*nodes, 68<<10)

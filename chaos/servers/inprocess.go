@@ -6,8 +6,8 @@ import (
 	"net/http/httptest"
 )
 
-// InProcess is an [http.RoundTripper] that calls a handler for the requests to one host, which costs
-// far less than a connection.
+// InProcess is an [http.RoundTripper] that serves requests for one host by calling a handler directly, which is much
+// cheaper than opening a connection.
 type InProcess struct {
 	Host    string
 	Handler http.Handler

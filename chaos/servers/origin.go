@@ -42,7 +42,7 @@ const (
 // repeat.
 var OnceOnly = map[Fault]bool{Change: true, Whole: true, Wrong: true}
 
-// stalled is how long a stalled response is held.
+// stalled is how long the server stalls a response.
 const stalled = 20 * time.Second
 
 // Origin serves different content under each path, and records every response.
@@ -55,8 +55,8 @@ type Origin struct {
 	slowLinks sync.Map
 	mu        sync.Mutex // guards the fields below
 	contents  map[string]*served
-	// fault is injected into responses that begin while it is set. The field every selects them:
-	// with a value of n, each n-th response is affected. hits lists the affected ids.
+	// fault is the fault currently being injected, and every is the interval: a value of 3 affects one response in
+	// three. hits lists the IDs of the affected files.
 	fault  Fault
 	every  int
 	number int
@@ -68,12 +68,12 @@ type served struct {
 	webtest.Content
 	whole bool
 	spent map[Fault]bool
-	// responses counts the responses with content.
+	// responses is the number of responses that included content.
 	responses int
 }
 
-// StartOrigin serves on a listener, with rate bytes per second on each connection. The caller closes
-// the server.
+// StartOrigin starts an origin server on the given listener, limiting each connection to rate bytes per second. The
+// caller must close the server.
 func StartOrigin(l net.Listener, rate int64, rec *history.Recorder) *Origin {
 	o := &Origin{
 		rec:      rec,
@@ -106,15 +106,15 @@ func (o *Origin) Responses(id string) int {
 	return o.contents[id].responses
 }
 
-// Forget stops serving an id.
+// Forget stops serving the file with the given ID.
 func (o *Origin) Forget(id string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.contents, id)
 }
 
-// Begin injects a fault into each n-th response, where n is the argument every, until End is
-// called. It returns false if another fault is still active.
+// Begin starts injecting f into responses until End is called. every is the interval: a value of 3 affects one response
+// in three. Begin returns false if another fault is still active.
 func (o *Origin) Begin(f Fault, every int) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -24,7 +24,7 @@ import (
 // maxEvent is the maximum size of a webhook body, in bytes.
 const maxEvent = 8 << 20
 
-// Reply is a receiver's reaction to a delivery.
+// Reply specifies how the receiver responds to a webhook delivery.
 type Reply string
 
 const (
@@ -51,7 +51,7 @@ type event struct {
 	}
 }
 
-// retrySuffix matches what a retry appends to the id of a completion group.
+// retrySuffix matches the suffix that is appended to a completion group's ID when the group is retried.
 var retrySuffix = regexp.MustCompile(`-r\d+$`)
 
 // isAbout reports whether the event refers to the completion group or sync with the given qualified ID, or to a retry
@@ -71,21 +71,21 @@ type Receiver struct {
 
 	mu    sync.Mutex // guards the fields below
 	hooks map[string]*hook
-	// fault is the current fault for deliveries. It applies to each n-th delivery, where n is the
-	// field every.
+	// fault is the fault currently being injected, and every is the interval: a value of 3 affects one delivery in
+	// three.
 	fault  Reply
 	every  int
 	number int
 }
 
-// hook is the webhook of one group.
+// hook is the webhook registered for a single group.
 type hook struct {
 	secret   string
 	open     bool
 	attempts int
 }
 
-// StartReceiver serves on a listener. The caller closes the server.
+// StartReceiver starts a webhook receiver on the given listener. The caller must close it.
 func StartReceiver(l net.Listener, rec *history.Recorder) *Receiver {
 	r := &Receiver{rec: rec, addr: l.Addr().String(), hooks: map[string]*hook{}}
 	r.Server = &http.Server{Handler: r, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0)}
@@ -102,7 +102,7 @@ func (r *Receiver) Add(group string) *pb.Webhook {
 	return &pb.Webhook{Url: "http://" + r.addr + "/" + group, Secret: h.secret}
 }
 
-// Expect allows deliveries for a group from now on.
+// Expect tells the receiver that the group's webhook may be delivered from now on.
 func (r *Receiver) Expect(group string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,7 +111,8 @@ func (r *Receiver) Expect(group string) {
 	}
 }
 
-// Set injects a fault into each n-th delivery, where n is the argument every.
+// Set starts injecting fault into webhook deliveries. every is the interval: a value of 3 affects one delivery in
+// three.
 func (r *Receiver) Set(fault Reply, every int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -120,14 +121,14 @@ func (r *Receiver) Set(fault Reply, every int) {
 	r.number = 0
 }
 
-// SetClock makes the receiver apply a clock offset when it verifies signatures from addr's host. A real receiver would
-// reject those signatures, as the manual explains.
+// SetClock makes the receiver compensate for a skewed clock on addr's host when it verifies webhook signatures. A real
+// receiver would reject those signatures, as the manual explains.
 func (r *Receiver) SetClock(addr string, ahead time.Duration) {
 	ip, _, _ := net.SplitHostPort(addr)
 	r.clocks.Store(ip, ahead)
 }
 
-// clockOf returns the current time on the clock of the request's sender.
+// clockOf returns the current time according to the clock of the node that sent the request.
 func (r *Receiver) clockOf(req *http.Request) time.Time {
 	ip, _, _ := net.SplitHostPort(req.RemoteAddr)
 	stored, _ := r.clocks.Load(ip)

@@ -13,7 +13,7 @@ import (
 	"godwit/chaos/nodes"
 )
 
-// shownViolations is how many violations of a failed run are printed.
+// shownViolations is the maximum number of violations printed for a failed run.
 const shownViolations = 3
 
 // simulate runs chaos tests in virtual time.

@@ -41,7 +41,7 @@ func (c *cut) problems(found listing) (problems []string) {
 			problems = append(problems, fmt.Sprintf("%d %s, such as %s (%q)", len(paths), what, paths[0], found[paths[0]]))
 		}
 	}
-	// A file that the job moves or backs up may temporarily have any name.
+	// Search by content, because a file that is being moved or backed up may temporarily have a different name.
 	note("lost", before, func(path string) bool { return after.has(before[path]) && !found.has(before[path]) })
 	note("incomplete", found, func(path string) bool {
 		isKnown := before[path] != "" || after[path] != ""

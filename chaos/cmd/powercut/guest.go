@@ -27,7 +27,7 @@ import (
 
 const (
 	initPath = "/init"
-	// The first two disks hold the programs and the guest's instructions.
+	// The VM's first disk holds the programs, and its second disk holds the instructions from the host.
 	programsDevice = "/dev/vda"
 	orderDevice    = "/dev/vdb"
 	// reportPort is the serial port connected to QEMU's standard output.
@@ -50,7 +50,7 @@ type order struct {
 	List []disk
 	// Disks holds the disks to run the command on. If it is empty, no command runs.
 	Disks []disk
-	// Files are created and flushed to disk, and the files in Origin are served over HTTP.
+	// Files lists the files to create and flush to disk. Origin lists the files to serve over HTTP.
 	Files, Origin  tree
 	Setup, Command string
 	// CutAfter is the number of disk writes by Command after which the guest sends its report. If it is 0, the guest
@@ -58,8 +58,8 @@ type order struct {
 	CutAfter int
 }
 
-// report is a message from the guest to the host. The host responds to the first by taking a snapshot, and to the
-// second by cutting the power.
+// report is a message from the guest to the host. The host takes a snapshot after the guest's first report, and cuts
+// the power after the second.
 type report struct {
 	Listing listing
 	Writes  int
@@ -112,8 +112,8 @@ func awaitOrder() (o order, err error) {
 	}
 }
 
-// leaveSnapshot sets the clock and reseeds the kernel's random number generator. The kernel generates its boot ID on
-// first use, so godwit sees a new boot.
+// leaveSnapshot makes a guest that resumed from the shared snapshot look freshly booted. It sets the clock and reseeds
+// the kernel's random number generator, from which the boot ID is generated on first use.
 func leaveSnapshot(o order) error {
 	random, err := os.OpenFile("/dev/urandom", os.O_WRONLY, 0)
 	if err != nil {
@@ -271,7 +271,8 @@ func serveOrigin(files tree) error {
 // runScript runs a shell script, and returns the end of its output if it fails.
 func runScript(script string) (failure string) {
 	const maxOutput = 1000
-	// The output goes to a file, because Run would wait for a service that holds a pipe open.
+	// Send the output to a file rather than a pipe. Otherwise Run would block on any background service that keeps the
+	// pipe open.
 	output, err := os.CreateTemp("/tmp", "output")
 	if err != nil {
 		return err.Error()

@@ -65,12 +65,13 @@ func photos(seed uint64) tree {
 // job is a command and its expected effect. /card is the file system under test, and /home is a separate ext4 disk.
 type job struct {
 	name string
-	// control marks the negative control, which must lose data.
+	// control marks the negative control: a job that is expected to lose data, which proves that the test can detect a
+	// loss.
 	control bool
 	// unattended is set if the job resumes automatically after a reboot, so fsck is not run.
 	unattended bool
-	// midway is set if command returns while the job is still running; the power is cut at that point. Such jobs run
-	// only on FAT.
+	// midway is set if the command only starts the job in the background and returns when it is partly done. The power
+	// is cut as soon as the command returns. Such jobs run only on FAT.
 	midway bool
 	// damage frees the first cluster of each partial file after the power cut.
 	damage bool
@@ -113,7 +114,7 @@ until grep -qs ^http /tmp/service.log; do kill -0 $!` + orShowLog + `; sleep 0.2
 `
 }
 
-// midDownload fills in j as a job that cuts a service's power while a download's partial file is on disk.
+// midDownload sets up j to cut the power while a service has a partially downloaded file on disk.
 func midDownload(j job, stateDisk string, size int) *job {
 	j.unattended = true
 	j.midway = true
@@ -179,7 +180,8 @@ func jobs() []*job {
 			after:   nested.under("/home/out"),
 		},
 		{
-			// The folder a exists, so its files are renamed one by one. The folder b is renamed as a whole.
+			// Folder "a" already exists at the destination, so its files are renamed individually. Folder "b" is
+			// renamed as a whole.
 			name:    "rename",
 			command: "godwit mv -r /card/src/. /card/out/",
 			before:  merge(nested.under("/card/src"), other.under("/card/out")),
@@ -211,10 +213,11 @@ func jobs() []*job {
 			before:  list,
 			after:   listed,
 		},
-		// A large file's clusters are preallocated, so after the power cut it has more than its size requires.
+		// Space for a large file is preallocated, so after the power cut the file has more FAT clusters than its size
+		// requires.
 		midDownload(job{name: "reserved"}, "/card", 5<<20),
 		midDownload(job{name: "damaged", damage: true}, "/card", 3<<20),
-		// A power cut cannot free preallocated clusters, but a failing disk can.
+		// Simulate a failing disk, which unlike a power cut can mark preallocated FAT clusters as free.
 		midDownload(job{name: "ruined", damage: true, failure: "fsck"}, "/home", 5<<20),
 	}
 }

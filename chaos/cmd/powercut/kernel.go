@@ -30,7 +30,7 @@ func prepareKernel(ctx context.Context, root, path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The guest would need several seconds to decompress the kernel in each boot.
+	// Decompress the kernel now; doing so in the guest would add several seconds to every boot.
 	if start := bytes.Index(image, xzMagic); start >= 0 {
 		if image, err = decompress(ctx, image[start:]); err != nil {
 			return nil, err

@@ -20,7 +20,8 @@ type fileSystem struct {
 }
 
 var fileSystems = map[string]fileSystem{
-	// By default, ext4 would commit its journal every five seconds.
+	// Effectively disable periodic journal commits. By default, ext4 commits every five seconds, which could hide a
+	// missing fsync.
 	"ext4": {[]string{"mkfs.ext4", "-q", "-b", "4096", "-N", "4096"}, "commit=3600,noinit_itable"},
 	"vfat": {[]string{"mkfs.vfat", "-F", "32", "-s", "8"}, ""},
 }
@@ -32,7 +33,7 @@ const diskSize = 300 << 20
 type disk struct {
 	// image is the path on the host.
 	image string
-	// Device is the name in the guest during one boot, and Folder is the mount point.
+	// Device is the disk's device name in the guest for the current boot, and Folder is its mount point.
 	Device, Folder, System string
 }
 
@@ -41,7 +42,7 @@ type disk struct {
 type machine struct {
 	// folder is QEMU's working directory. It holds the kernel, the snapshot, the disk images and the console output.
 	folder string
-	// programs is the read-only disk with godwit and BusyBox.
+	// programs is the read-only disk that contains godwit and BusyBox.
 	programs string
 }
 
@@ -133,7 +134,7 @@ func (m *machine) newDisks(ctx context.Context, system string) (disks []disk, er
 	return disks, nil
 }
 
-// repairFAT runs fsck, as the manual tells users to do before they repeat a command.
+// repairFAT runs fsck, which the manual tells users to do before rerunning a command.
 func repairFAT(ctx context.Context, image string) error {
 	err := call(ctx, "fsck.vfat", "-a", image)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 { // errors were corrected

@@ -60,8 +60,8 @@ func (m *machine) boot(ctx context.Context, o order) (report, error) {
 	return m.runGuest(ctx, text, append(driveOptions(images), "-incoming", "exec:cat snapshot"), func() error { return nil })
 }
 
-// driveOptions returns the QEMU options that attach images, padded with blank disks up to trialDisks. The host keeps
-// running, so its page cache can act as durable storage.
+// driveOptions returns the QEMU options that attach the disk images, adding blank disks to make trialDisks in total.
+// Only the guest loses power, so writes need not be flushed from the host's page cache.
 func driveOptions(images []string) (options []string) {
 	for i := range trialDisks {
 		drive := fmt.Sprintf("driver=null-co,read-zeroes=on,size=%d", diskSize)

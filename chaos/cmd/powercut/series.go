@@ -13,7 +13,7 @@ import (
 type target struct {
 	*job
 	system string
-	// writes is the number of disk writes of an uninterrupted run.
+	// writes is the number of disk writes that the job makes when it is not interrupted.
 	writes int
 }
 
@@ -29,7 +29,7 @@ type cut struct {
 // series runs power cut tests one after another.
 type series struct {
 	machine *machine
-	// last is the power cut whose disks the next guest checks, or nil.
+	// last is the previous power cut, or nil. The next guest to boot checks its disks.
 	last *cut
 	// Power cut counts, excluding the negative control.
 	cuts, during, early, failed int
@@ -79,7 +79,7 @@ func (s *series) trial(ctx context.Context, t *target, writes int) error {
 	switch {
 	case t.system != "vfat":
 	case t.unattended:
-		// Linux frees the excess clusters of the files that it reads, so check a copy of the disk.
+		// Check a copy of the disk, because merely reading a file makes Linux free its preallocated FAT clusters.
 		card := disks[1]
 		card.image = s.machine.path("copy.img")
 		if err := call(ctx, "cp", "--sparse=always", disks[1].image, card.image); err != nil {
@@ -97,7 +97,8 @@ func (s *series) trial(ctx context.Context, t *target, writes int) error {
 	return s.boot(ctx, &cut{target: t, disks: disks, repeated: true}, order{Origin: t.origin, Command: t.repeatCommand()})
 }
 
-// boot starts a guest that checks the disks from the previous power cut and runs o for the next one. next may be nil.
+// boot starts a guest that checks the disks left by the previous power cut and then runs the instructions in o. next,
+// if not nil, receives the results of that run.
 func (s *series) boot(ctx context.Context, next *cut, o order) error {
 	last := s.last
 	if last != nil {
