@@ -37,8 +37,8 @@ func translate(err error) error {
 		return err
 	}
 	cause := *e
-	// Drop the cause, or a missing or inaccessible socket would look like a missing or inaccessible source
-	// (TestErrors).
+	// Drop the underlying error. Otherwise errors.Is would make a missing or inaccessible socket look like a missing or
+	// inaccessible source file. See TestErrors.
 	if errors.Is(e.Err, fs.ErrNotExist) || errors.Is(e.Err, fs.ErrPermission) {
 		cause.Err = nil
 	}

@@ -18,15 +18,17 @@ import (
 // maxAdded is the maximum number of members that a node adds to a group in one call.
 const maxAdded = 10000
 
-// startTimeout is how long StartGroup may still be running, possibly in another program, after it creates a member.
+// startTimeout is how long a StartGroup call, possibly in another program, is assumed to still be in progress after it
+// creates a member.
 const startTimeout = time.Minute
 
 var errAbandoned = errors.New("transfer was never started; call StartGroup again, or cancel the transfer")
 
-// Group specifies actions that run once when all its transfers finish, with any outcome, even if your program has
-// exited. Run may name your own program, which then opens the same folder and finds the members in Manager.Transfers.
-// The program is restarted only if a reboot interrupts it. If it fails, the members' Attention is set. On a service,
-// the operator defines the commands and the notification channel "desktop", and a failed command is retried.
+// Group specifies actions that run once after all of the group's transfers have finished, successfully or not, even if
+// your program has exited by then. Run may name your own program, which can then open the same folder and find the
+// members with Manager.Transfers. The program is rerun only if a reboot interrupts it. If it fails, Attention is set on
+// the members. On a service, the operator defines the commands and the "desktop" notification channel, and a failed
+// command is retried.
 type Group struct {
 	ID               string // optional: letters, digits and "_-"; makes StartGroup idempotent
 	Run              string // optional: a name in Options.Commands; the program receives ID in $GODWIT_GROUP
@@ -56,8 +58,8 @@ func (m *Manager) startGroup(ctx context.Context, g Group, rs []Request) ([]*Tra
 	if err != nil {
 		return nil, translate(err)
 	}
-	// Create the members before adding them to the group, because a node does not allow deleting a member of an open
-	// group.
+	// Create the members first and add them to the group afterward. They must be deleted if a request is rejected, and
+	// a node does not allow deleting a member of an open group.
 	members, err := m.createMembers(ctx, rounds, rs)
 	var fresh []string
 	for _, t := range members {
@@ -85,8 +87,8 @@ func (m *Manager) startGroup(ctx context.Context, g Group, rs []Request) ([]*Tra
 	return members, nil
 }
 
-// rounds returns a group's ID followed by the IDs of its retry groups. The list ends with the first group that is
-// unfinished or does not exist.
+// rounds returns the ID of a completion group followed by the IDs of the groups created by retrying it (id-r1, id-r2
+// and so on). The list ends with the first group that is unfinished or does not exist.
 func (m *Manager) rounds(ctx context.Context, id string) (ids []string, _ error) {
 	for {
 		ids = append(ids, id)
@@ -103,7 +105,8 @@ func (m *Manager) rounds(ctx context.Context, id string) (ids []string, _ error)
 	}
 }
 
-// freeGroup deletes a group, its retry groups and their members, if all members are acknowledged.
+// freeGroup makes a group's ID available for reuse by deleting the group, the groups created by retrying it, and their
+// members. It does nothing unless all members have been acknowledged.
 func (m *Manager) freeGroup(ctx context.Context, rounds []string) error {
 	if slices.Contains(rounds, os.Getenv("GODWIT_GROUP")) {
 		return nil // avoid relaunching this program forever (TestStartedProgramFindsItsAcknowledgedGroup)
@@ -168,8 +171,9 @@ func (m *Manager) createMembers(ctx context.Context, rounds []string, rs []Reque
 	return members, nil
 }
 
-// findMember retries a request whose ID already exists, for example because the transfer joined the group or one of its
-// retry groups. An acknowledged transfer outside the group is deleted to free its ID.
+// findMember submits a request again after its ID turned out to be in use. If the existing transfer is a member of this
+// group or of one of its retries, the node returns it, provided that the requests are equal. If it is an unrelated
+// transfer that has been acknowledged, it is deleted first.
 func (m *Manager) findMember(ctx context.Context, rounds []string, want *pb.Transfer) (*pb.Transfer, error) {
 	found, err := m.client.Get(ctx, want.GetId())
 	if err != nil {
@@ -183,11 +187,12 @@ func (m *Manager) findMember(ctx context.Context, rounds []string, want *pb.Tran
 	return m.client.Create(ctx, want, false) // the node decides whether the requests are equal
 }
 
-// enable creates a group, adds the members listed in fresh, and enables it.
+// enable creates the completion group g, adds the newly created transfers whose IDs are in fresh, and enables the
+// group, which starts its members.
 func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fresh []string) error {
 	if len(members) > 0 && len(fresh) == 0 {
-		// Unacknowledged members outlive their group's record. If the record is gone, the group already ran its
-		// command.
+		// A group's record may be deleted while its unacknowledged members still exist. If the record is gone, the
+		// group has already run its command and must not be created again.
 		if _, err := m.client.CompletionGroup(ctx, g.ID); client.CodeOf(err) == "completion.not_found" {
 			return nil
 		}
@@ -196,8 +201,8 @@ func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fres
 	if err != nil {
 		return err
 	}
-	// After an interrupted call, a transfer may refer to a group that does not list it and would never start it. Add
-	// all members again.
+	// If an earlier call was interrupted, a transfer may refer to the group without being listed in it, and would never
+	// be started. Add all members again to repair that.
 	if !group.GetEnabled() && int(group.GetMembers().GetTotal()) < len(members) {
 		fresh = nil
 		for _, t := range members {
@@ -239,8 +244,9 @@ func (m *Manager) discard(ctx context.Context, ids []string) {
 	}
 }
 
-// endIfAbandoned cancels the watch of an idle transfer that no group will start. Otherwise a program that crashed in
-// StartGroup would block forever on every later run (TestWaitEndsForAnAbandonedMember).
+// endIfAbandoned stops the watch of an idle transfer that will never start because it has no enabled group. A crash
+// during StartGroup can leave such transfers behind, and waiting for them would block the program on every later run
+// (TestWaitEndsForAnAbandonedMember).
 func (m *Manager) endIfAbandoned(ctx context.Context, id string, end context.CancelCauseFunc) {
 	t, err := m.client.Get(ctx, id)
 	var group *pb.CompletionGroup
@@ -252,8 +258,8 @@ func (m *Manager) endIfAbandoned(ctx context.Context, id string, end context.Can
 	}
 }
 
-// withGroup is like snapshot, but a finished, unacknowledged member also inherits its group's Attention, such as a
-// failed command. known caches that value by group ID.
+// withGroup converts state to a Transfer. If it is a finished, unacknowledged member of a group, it also reports the
+// group's problem, such as a failed command, in its Attention field. known caches those problems by group ID.
 func (m *Manager) withGroup(ctx context.Context, state *pb.Transfer, known map[string]error) *Transfer {
 	t := m.snapshot(state)
 	if t.Group == "" || t.Attention != nil || !client.Terminal(state.GetStatus()) || state.GetAcknowledgeTime() != nil {
@@ -285,8 +291,9 @@ func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	rounds, err := m.rounds(ctx, id)
 	if err == nil {
 		lastEnded := func() string { return rounds[max(len(rounds)-2, 0)] }
-		// The retry started by an interrupted call may have finished since. The journal prevents it from being retried
-		// too.
+		// Record in the journal which group is being retried, so that an interrupted call retries the same group when
+		// it is repeated. Otherwise, if the first retry had finished in the meantime, the repeated call would start a
+		// second one.
 		err = m.journal.Run(id, lastEnded, func(round string) error {
 			return errorOnly(m.client.RetryCompletionGroup(ctx, round))
 		})

@@ -13,15 +13,16 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// A generated ID has idLength characters, and begins with a hash of the request paths. Nothing else is hashed, because
-// other users can read IDs and could use the hash to guess passwords.
+// A generated ID is idLength characters long and begins with a hash of the requests' paths. No other fields are hashed,
+// because IDs are visible to other users, who could use the hash to guess passwords.
 const (
 	idLength     = 26
 	idHashLength = 8
 )
 
-// chooseID generates an ID for a call that has none, and passes it to start. group is nil for a single transfer.
-// Reusing an earlier call's ID is only a guess: the node decides whether the requests are equal.
+// chooseID picks an ID for a call that did not specify one, and passes it to start. group is nil for a single transfer.
+// It may reuse the ID of an earlier call that looks identical; the node then verifies that the requests really are
+// equal.
 func (m *Manager) chooseID(ctx context.Context, group any, rs []Request, start func(id string) error) error {
 	arguments := []any{group}
 	paths := []any{group == nil}
@@ -38,9 +39,10 @@ func (m *Manager) chooseID(ctx context.Context, group any, rs []Request, start f
 	if client.CodeOf(err) == "id.conflict" { // for example, an interrupted upload's file was modified
 		err = m.journal.Run(arguments, newID, start)
 	}
-	// If an identical call already returned, or used a service, its ID is not in the journal, and its unfinished
-	// downloads make the node reject this call. Search only for unfinished downloads: a repeated upload is a new
-	// transfer, and a finished download may be stale.
+	// The node rejects the new downloads if an identical earlier call is still downloading to the same files. The
+	// journal does not know about that call if it returned normally or used a service, so look up its ID and reuse it.
+	// Do this only for unfinished downloads, because a repeated upload is a new transfer and a finished download may be
+	// stale.
 	if uploads || len(rs) == 0 || !slices.Contains([]string{"dest.busy", "dest.exists", "id.conflict"}, client.CodeOf(err)) {
 		return err
 	}

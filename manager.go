@@ -16,7 +16,7 @@ type Manager struct {
 	// relay is nil unless the manager was created by Open.
 	relay   *relay
 	journal journal.Journal
-	// open is canceled by Close.
+	// open is a context that is canceled when Close is called.
 	open     context.Context
 	endWaits context.CancelFunc
 }

@@ -79,9 +79,9 @@ func (m *Manager) message(r Request) (*pb.Transfer, error) {
 	return t, nil
 }
 
-// isEmptyPut reports whether t is a download with PUT and no body, which suggests that the caller forgot to set Upload.
-// With Overwrite, the response would also replace the local file. The check is not in the node, because the command and
-// the API specify source and destination explicitly.
+// isEmptyPut reports whether t is a download that uses PUT without a body, which suggests that the caller forgot to set
+// Upload. With Overwrite, the response would even replace the local file. The node does not perform this check, because
+// the CLI and the API specify source and destination explicitly.
 func isEmptyPut(t *pb.Transfer) bool {
 	hasBody := t.GetBody() != nil || t.GetBodySource() != nil
 	return strings.EqualFold(t.GetMethod(), http.MethodPut) && pathOf(t.GetDestination()) != "" && !hasBody

@@ -35,8 +35,9 @@ const (
 // Ended reports whether the status is Completed, Failed or Canceled.
 func (s Status) Ended() bool { return s == Completed || s == Failed || s == Canceled }
 
-// Transfer is both a handle and an immutable snapshot of a transfer's state. Wait, Watch and Manager.Get return newer
-// snapshots. Its methods work only on values returned by a Manager, and act on whichever transfer currently has the ID.
+// Transfer is an immutable snapshot of a transfer's state and a handle for controlling it. Wait, Watch and Manager.Get
+// return newer snapshots. Its methods may be called only on values returned by a Manager, and they act on whichever
+// transfer currently has the same ID.
 type Transfer struct {
 	ID, Path, Group string            // Path is absolute, or "" for a form; Group is a Group.ID, or ""
 	Labels          map[string]string // copied from Request.Labels
@@ -51,7 +52,8 @@ type Transfer struct {
 
 	m     *Manager
 	queue string
-	// attempts distinguishes two identical failures if the states between them were skipped.
+	// attempts is the attempt count. It lets Watch tell two identical failures apart when it misses the states between
+	// them.
 	attempts int32
 }
 
@@ -89,15 +91,16 @@ func (m *Manager) snapshot(state *pb.Transfer) *Transfer {
 	return t
 }
 
-// isHeldBack reports whether a transfer was paused by a user or a crash. Its last error is then unrelated to the pause,
-// and reporting it would make an application renew a URL that it already replaced.
+// isHeldBack reports whether a transfer was paused by a user or interrupted by a crash. In that case its last error is
+// stale and must not be reported, or an application might renew a URL that it has already replaced.
 func isHeldBack(state *pb.Transfer) bool {
 	code := state.GetAttention().GetCode()
 	return code == "work.paused" || code == "work.interrupted"
 }
 
-// httpStatus returns the HTTP status to report. For a stopped transfer it prefers the last attempt's status, because
-// error statuses are recorded only in the attempt history. After Renew, that status is ignored.
+// httpStatus returns the HTTP status to report. For a paused, failed or waiting transfer it prefers the status of the
+// last attempt, because error statuses are recorded only in the attempt history. That status is ignored once Renew has
+// replaced the URL.
 func httpStatus(state *pb.Transfer) int {
 	status := state.GetResponse().GetStatusCode()
 	stopped := state.GetStatus() == pb.Transfer_PAUSED || state.GetStatus() == pb.Transfer_FAILED || state.GetRetryTime() != nil
@@ -122,17 +125,17 @@ func pathOf(end *pb.Endpoint) string {
 
 var escape = lazyregexp.New(`%[[:xdigit:]]{2}`)
 
-// Wait blocks until the transfer finishes, even if it is paused, and returns the last state, which is never nil. The
-// error is nil only if the transfer completed. An error with a status other than Failed or Canceled means that the wait
-// failed, not the transfer.
+// Wait blocks until the transfer finishes, even if it is paused, and returns its last known state, which is never nil.
+// The error is nil only if the transfer completed. If the error is non-nil and the state's status is neither Failed nor
+// Canceled, the call to Wait failed, not the transfer.
 func (t *Transfer) Wait(ctx context.Context) (last *Transfer, err error) {
 	for last, err = range t.Watch(ctx) {
 	}
 	return last, err
 }
 
-// Watch yields the current state and each later state until the transfer finishes. The last pair is what Wait would
-// return.
+// Watch yields the current state and each later state until the transfer finishes. The final state and error are the
+// ones that Wait would return.
 func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		ctx, cancel := t.m.untilClosed(ctx)
@@ -155,8 +158,8 @@ func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 				due := state.GetCreateTime().AsTime().Add(startTimeout)
 				defer time.AfterFunc(time.Until(due), func() { t.m.endIfAbandoned(ctx, t.ID, cancel) }).Stop()
 			}
-			// Skip unchanged states. Renew updates the record's URL, and a caller that saw the same pause again would
-			// renew twice.
+			// Skip updates that change no visible field, such as the URL change made by Renew. Otherwise the caller
+			// would see the same pause again and call Renew twice.
 			if !reflect.DeepEqual(next, last) && !yield(next, nil) {
 				return
 			}
@@ -197,8 +200,8 @@ func (t *Transfer) Renew(ctx context.Context, url string) error {
 	return t.Resume(ctx)
 }
 
-// MakeCurrent moves the transfer to the front of its queue. The transfers that were ahead of it yield and move to the
-// back. It fails with ErrUnknown if the transfer is finished.
+// MakeCurrent moves the transfer to the front of its queue. The transfers that were ahead of it give up their turn and
+// move to the back. It returns ErrUnknown if the transfer is finished.
 func (t *Transfer) MakeCurrent(ctx context.Context) error {
 	move := &pb.MoveTransferRequest{Name: t.queue, Id: t.ID, Where: pb.MoveTransferRequest_PLAY_FROM_HERE}
 	return errorOnly(t.m.client.MoveTransfer(ctx, move))
@@ -216,7 +219,8 @@ func (t *Transfer) Pause(ctx context.Context) error {
 	if client.CodeOf(err) != "state.conflict" || t.Group == "" || t.Status != Queued {
 		return err
 	}
-	// A group starts its members after StartGroup returns, and an idle transfer cannot be paused.
+	// An idle transfer cannot be paused, and a group's members may still be idle after StartGroup returns. Wait for the
+	// transfer to start, then try again.
 	for state, err := range t.m.client.Watch(ctx, t.ID) {
 		if err != nil || state.GetStatus() != pb.Transfer_IDLE {
 			break

@@ -6,10 +6,10 @@ import (
 	"reflect"
 )
 
-// Watch yields the current state of each transfer in Transfers, and then every state change, including those of new
-// transfers, over a single connection. A transfer's error is in Transfer.Err; a later failure of Group.Run is not
-// yielded. The sequence ends, with a nil transfer and an error, only if the context is done, Close is called or the
-// service becomes unreachable.
+// Watch yields the current state of each transfer listed by Transfers, followed by every state change, including those
+// of new transfers. It uses a single connection. A transfer's error is reported in Transfer.Err; a later failure of
+// Group.Run is not reported. The sequence ends only when ctx is done, Close is called or the service becomes
+// unreachable, and then yields a nil transfer and an error.
 func (m *Manager) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		ctx, cancel := m.untilClosed(ctx)
@@ -22,8 +22,8 @@ func (m *Manager) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 				return
 			}
 			last := unfinished[state.GetId()]
-			// Another caller may acknowledge a transfer before this watch sees it finish. Its final state must still be
-			// yielded.
+			// Skip acknowledged transfers, except those last seen unfinished. Another caller may acknowledge a transfer
+			// before this watch sees it finish, and its final state must still be yielded.
 			if state.GetSync() != "" || (state.GetAcknowledgeTime() != nil && last == nil) {
 				continue
 			}

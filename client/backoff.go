@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// maxRounds is how many times a call tries each server. A call may make more rounds if a server is
-// starting or if Config.RepeatFor allows it.
+// maxRounds is the number of times a call tries each server. More attempts are made if a server is starting up or
+// Config.RepeatFor allows them.
 const maxRounds = 3
 
 // reconnect chooses the server for each attempt of one call or stream, paces the attempts, and
@@ -17,7 +17,7 @@ type reconnect struct {
 	// tries counts the attempts since the last response.
 	tries      int
 	lastAnswer time.Time
-	// first is the index of the server that is tried first; at is the index of the server in use.
+	// first is the index of the server to try first, and at is the index of the current server.
 	first, at int
 	failed    failures
 }
@@ -31,14 +31,14 @@ func newReconnect(c *Client) *reconnect {
 	}
 }
 
-// next returns the server to try: first the server that responded last, then the following server
+// next returns the server to try. It starts with the server that responded most recently, and advances to the next one
 // after each failure.
 func (r *reconnect) next() *server {
 	r.at = (r.first + r.tries) % len(r.c.servers)
 	return r.c.servers[r.at]
 }
 
-// ok records that the server in use has responded.
+// ok records that the current server responded.
 func (r *reconnect) ok() {
 	r.c.preferred.Store(int64(r.at))
 	r.reset()
@@ -52,7 +52,7 @@ func (r *reconnect) reset() {
 	clear(r.failed)
 }
 
-// fail records a failure of the server in use, and reports whether all servers were tried.
+// fail records that the current server failed, and reports whether all servers have been tried.
 func (r *reconnect) fail(failure *Error) (round bool) {
 	r.failed[r.at] = failure
 	r.tries++

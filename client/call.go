@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// largeRequest is the size in bytes above which a request may wait on the server for other large requests.
+// largeRequest is the size in bytes above which the server may queue a request behind other large requests.
 const largeRequest = 3 << 19
 
 // operation describes a call, for error messages and for failover.
@@ -22,9 +22,9 @@ type operation struct {
 	noTimeout bool
 }
 
-// call sends req to each server in turn, starting with the server that responded last. It repeats
-// this for a few rounds, or for as long as the configuration allows. The type parameter Answer is
-// the response type of the method that accepts req.
+// call sends req to each server in turn, starting with the one that responded most recently. It retries for a few
+// rounds, or for as long as the configuration allows. Answer must be the response type of the RPC method that accepts
+// req.
 func call[Answer proto.Message](ctx context.Context, c *Client, op operation, req proto.Message) (Answer, error) {
 	answer, err := c.cfg.Intercept(ctx, req, func() (proto.Message, error) { return c.call(ctx, op, req) })
 	if err != nil {
@@ -62,8 +62,8 @@ func (c *Client) call(ctx context.Context, op operation, req proto.Message) (pro
 	}
 }
 
-// try makes one attempt. The result waited is true if the call has no timeout and ran for at least
-// Config.CallTimeout before it failed.
+// try makes a single attempt on server s. If it fails, waited reports whether this was a call without a timeout that
+// had already been blocked for at least Config.CallTimeout, as opposed to one that failed promptly.
 func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Message) (answer proto.Message, waited bool, err error) {
 	began := time.Now()
 	if !op.noTimeout {

@@ -12,7 +12,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// pollInterval is the time between two polls while waiting for a completion group.
+// pollInterval is how often a completion group is polled while waiting for it to finish.
 const pollInterval = time.Second
 
 // CreateCompletionGroup creates a completion group. It is idempotent by id: if the id exists with
@@ -26,9 +26,10 @@ func (c *Client) CreateCompletionGroup(ctx context.Context, g *pb.CompletionGrou
 	return c.createCompletionGroup(ctx, &pb.CreateCompletionGroupRequest{CompletionGroup: g})
 }
 
-// CreateCompletionGroupAgain is like [Client.CreateCompletionGroup], but replaces a finished group with the same id. It
-// fails with "state.conflict" if the existing group is enabled and unfinished. A webhook with the same URL keeps its
-// secret. If the existing group's task is failing, it first gets an extra attempt.
+// CreateCompletionGroupAgain is like [Client.CreateCompletionGroup], but replaces a finished group with the same ID. It
+// fails with "state.conflict" if the existing group is enabled and unfinished. The webhook's secret is kept if its URL
+// is unchanged. If the existing group's task is failing, the task is first attempted once more, which may finish the
+// group.
 func (c *Client) CreateCompletionGroupAgain(ctx context.Context, g *pb.CompletionGroup) (*pb.CompletionGroup, error) {
 	return c.createCompletionGroup(ctx, &pb.CreateCompletionGroupRequest{CompletionGroup: g, Again: true})
 }
@@ -41,19 +42,19 @@ func (c *Client) createCompletionGroup(ctx context.Context, req *pb.CreateComple
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "create completion group", id: req.GetCompletionGroup().GetId()}, req)
 }
 
-// CompletionGroup returns the current state of a completion group. An unknown id fails with
-// "completion.not_found".
+// CompletionGroup returns the current state of a completion group. It fails with "completion.not_found" if there is no
+// such group.
 func (c *Client) CompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "get completion group", id: id}, &pb.GetCompletionGroupRequest{Id: id})
 }
 
-// CompletionGroups yields the completion groups with one of the statuses, or all groups if no
-// status is given, ordered by id. It fetches pages as needed. An error ends the sequence.
+// CompletionGroups yields the completion groups that have one of the given statuses, ordered by ID. With no statuses,
+// it yields all groups. Pages are fetched as needed. Iteration stops after an error.
 func (c *Client) CompletionGroups(ctx context.Context, statuses ...pb.CompletionGroup_Status) iter.Seq2[*pb.CompletionGroup, error] {
 	return c.ListCompletionGroups(ctx, &pb.ListCompletionGroupsRequest{Statuses: statuses})
 }
 
-// ListCompletionGroups is like [Client.CompletionGroups], with all filters of the API.
+// ListCompletionGroups is like [Client.CompletionGroups], but supports all of the API's filters.
 func (c *Client) ListCompletionGroups(ctx context.Context, filter *pb.ListCompletionGroupsRequest) iter.Seq2[*pb.CompletionGroup, error] {
 	return pages(filter.GetPageToken(), func(token string) ([]*pb.CompletionGroup, string, error) {
 		req := &pb.ListCompletionGroupsRequest{PageSize: pageSize}
@@ -78,24 +79,24 @@ func (c *Client) EnableCompletionGroup(ctx context.Context, id string) (*pb.Comp
 		&pb.EnableCompletionGroupRequest{Id: id})
 }
 
-// CancelCompletionGroup stops a group without running its task, and leaves its transfers unchanged. The group is then
-// FAILED, with the error "task.canceled". The call is idempotent. It fails with "state.conflict" if the task already
-// started or the group is finished.
+// CancelCompletionGroup stops a group without running its task. The group's status becomes FAILED with the error
+// "task.canceled", and its transfers are unaffected. The call is idempotent. It fails with "state.conflict" if the task
+// has already started or the group has finished.
 func (c *Client) CancelCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "cancel completion group", id: id},
 		&pb.CancelCompletionGroupRequest{Id: id})
 }
 
-// RetryCompletionGroup creates and returns a new group with the failed members of a finished group, including members
-// that were retried since. If the task did not run, the new group contains all members. The request is sent to another
-// server only if the first server was not reached.
+// RetryCompletionGroup creates and returns a new group containing the failed members of a finished group, including any
+// that have since been retried. If the original group's task did not run, the new group contains all members. The
+// request is retried on another server only if the first could not be reached.
 func (c *Client) RetryCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "retry completion group", id: id, nonIdempotent: true},
 		&pb.RetryCompletionGroupRequest{Id: id})
 }
 
 // DeleteCompletionGroup removes a completion group. It fails with "state.conflict" if the group has members and is
-// unfinished. The request is retried after a lost response, and may then fail with "completion.not_found".
+// unfinished. If the response is lost, the request is retried and may then fail with "completion.not_found".
 func (c *Client) DeleteCompletionGroup(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteCompletionGroupResponse](ctx, c, operation{name: "delete completion group", id: id},
 		&pb.DeleteCompletionGroupRequest{Id: id})
@@ -110,15 +111,15 @@ func (c *Client) ForceDeleteCompletionGroup(ctx context.Context, id string) erro
 	return err
 }
 
-// CompletionEnded reports whether s is a final status of a completion group.
+// CompletionEnded reports whether s is a terminal completion group status.
 func CompletionEnded(s pb.CompletionGroup_Status) bool {
 	return s == pb.CompletionGroup_DONE || s == pb.CompletionGroup_FAILED
 }
 
-// WaitCompletionGroup waits until a completion group finishes, and returns the last state seen. If progress is not nil,
-// it is called periodically with the group's state. A failure of the group or its members is not returned as an error:
-// see the fields Error and MemberError, and Attention for a member's warning. Like [Client.Watch], it tolerates
-// unresponsive servers. Canceling ctx does not affect the group.
+// WaitCompletionGroup waits for a completion group to finish and returns the last state seen. If progress is not nil,
+// it is called periodically with the group's state. A failure of the group or its members is not returned as an error;
+// check the Error and MemberError fields, and the Attention field for warnings about members. Like [Client.Watch], it
+// tolerates unresponsive servers. Canceling ctx does not affect the group.
 func (c *Client) WaitCompletionGroup(ctx context.Context, id string, progress func(*pb.CompletionGroup)) (*pb.CompletionGroup, error) {
 	return waitFor(ctx, c, operation{name: "wait for completion group", id: id},
 		func() (*pb.CompletionGroup, error) { return c.CompletionGroup(ctx, id) },
@@ -130,7 +131,7 @@ func (c *Client) WaitCompletionGroup(ctx context.Context, id string, progress fu
 		})
 }
 
-// waitFor polls an object until it reaches a final state, and returns the last state seen.
+// waitFor calls read periodically until ended reports that the result is final, and returns the last result read.
 func waitFor[T any](ctx context.Context, c *Client, op operation, read func() (*T, error), ended func(*T) bool) (*T, error) {
 	var last *T
 	for answered := time.Now(); ; {

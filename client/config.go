@@ -35,32 +35,32 @@ const (
 // Forever is the value of [Config.ReconnectFor] that retries without a time limit.
 const Forever time.Duration = -1
 
-// Config specifies which servers a client calls, and how. Only Servers is required.
+// Config specifies the servers that a client connects to and how it calls them. Only Servers is required.
 type Config struct {
-	// Servers are base URLs such as "https://host:port"; a bare host:port means http. They are
-	// tried in this order, starting with the server that responded last.
+	// Servers lists base URLs such as "https://host:port"; a bare host:port implies http. They are tried in order,
+	// starting with the one that responded most recently.
 	Servers []string
 	// Token is sent as a bearer token when not empty.
 	Token string
 	// TokenFunc, if not nil, is called for each request and takes precedence over Token. Use it for
 	// tokens that change while the client is in use. If it returns an error, the call fails.
 	TokenFunc func(context.Context) (string, error)
-	// Namespace is the namespace of all calls. It may be empty if the token belongs to a single
-	// namespace, or to select the namespace "default". In any other namespace, calls to a server that
-	// does not support namespaces fail with "node.outdated".
+	// Namespace is the namespace used for all calls. If it is empty, the token's own namespace is used, or else
+	// "default". Calls in a non-default namespace fail with "node.outdated" if the server does not support namespaces.
 	Namespace string
 	// TLS configures https; nil means the system's root certificates. It is ignored if HTTPClient
 	// is set.
 	TLS *tls.Config
 	// HTTPClient sends the requests. If it is nil, [New] creates an HTTP client.
 	HTTPClient connect.HTTPClient
-	// Intercept, if not nil, wraps each non-streaming call. The function call sends the request, including all retries.
-	// Intercept must return the response that call returned.
+	// Intercept, if not nil, wraps each non-streaming call. Its call argument sends the request, including any retries,
+	// and Intercept must return the resulting response.
 	Intercept func(ctx context.Context, request proto.Message, call func() (proto.Message, error)) (proto.Message, error)
-	// CallTimeout limits a single attempt of a non-streaming call. Requests over 1.5 MiB get ten times as long.
+	// CallTimeout is the timeout for a single attempt of a non-streaming call. It is multiplied by ten for requests
+	// larger than 1.5 MiB.
 	CallTimeout time.Duration
-	// RepeatFor is how long an idempotent call is retried while no server responds; 0 means a few
-	// attempts on each server.
+	// RepeatFor is how long to keep retrying an idempotent call if no server responds. If it is 0, each server is tried
+	// a few times.
 	RepeatFor time.Duration
 	// ReconnectFor is how long a watch or a read keeps reconnecting while no server responds,
 	// measured from the last response. [Forever] means no limit.
@@ -92,8 +92,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// connectTimeout returns how long a server may take to accept a connection. The timeout is short if
-// there are several servers.
+// connectTimeout returns the timeout for connecting to a server. It is shorter if there are other servers to fail over
+// to.
 func (c Config) connectTimeout() time.Duration {
 	if len(c.Servers) > 1 {
 		return failoverConnectTimeout
@@ -109,8 +109,8 @@ type Client struct {
 	preferred atomic.Int64
 }
 
-// New returns a client without connecting to a server. If the URL of a server is invalid, the error
-// has the code [CodeInvalid] and names the server.
+// New returns a new client. It does not connect to a server. If a server URL is invalid, it returns an error with the
+// code [CodeInvalid] that identifies the server.
 func New(cfg Config) (*Client, error) {
 	if len(cfg.Servers) == 0 {
 		return nil, &Error{Op: "configure client", Code: CodeInvalid, Field: "servers", Message: "no server specified"}
@@ -176,9 +176,9 @@ func newHTTPClient(conf *tls.Config, dialTimeout time.Duration) *http.Client {
 // traceparentKey is the context key used by WithTraceparent.
 type traceparentKey struct{}
 
-// WithTraceparent returns a context whose calls belong to the given trace. The argument has the
-// format of the traceparent header of W3C Trace Context. Programs that use OpenTelemetry can
-// instead give [Config.HTTPClient] an otelhttp transport.
+// WithTraceparent returns a context that associates calls with the given trace, which must be formatted as a W3C Trace
+// Context traceparent header. Programs that use OpenTelemetry can instead set an otelhttp transport on
+// [Config.HTTPClient].
 func WithTraceparent(ctx context.Context, traceparent string) context.Context {
 	return context.WithValue(ctx, traceparentKey{}, traceparent)
 }

@@ -176,12 +176,13 @@ func (s *rangeReader) read(p []byte) (int, *Error) {
 
 const opContent = "read content"
 
-// pausedWait is how long the server may block a request for a paused transfer. Proxies close idle requests after a
-// minute.
+// pausedWait is how long the server may hold a request while the transfer is paused. It must stay below one minute,
+// after which proxies close idle connections.
 const pausedWait = "20s"
 
-// wait backs off before the next request, or returns the final error. A "transfer.paused" error counts as a response,
-// so a transfer may stay paused for longer than [Config.ReconnectFor].
+// wait sleeps before the next request, or returns an error if the reader should give up. A "transfer.paused" error
+// shows that the server is alive, so it resets the [Config.ReconnectFor] limit and the reader keeps waiting for the
+// transfer to resume.
 func (b *Content) wait(retry *reconnect, failure *Error) *Error {
 	if failure.Code == codePaused {
 		retry.ok()
@@ -260,8 +261,9 @@ func (b *Content) readError(resp *http.Response) *Error {
 
 func contentPath(id string) string { return "/v1/transfers/" + url.PathEscape(id) + "/content" }
 
-// LinkContent returns a URL at which anyone can read a download's content without a token. The URL is valid for ttl,
-// which is at most a week; 0 means a day. An embedded engine has no address, so it fails with "server.required".
+// LinkContent returns a URL from which anyone can read a download's content without a token. The URL is valid for ttl,
+// which may be at most a week and defaults to a day if 0. The call fails with "server.required" on an embedded engine,
+// which has no network address.
 func (c *Client) LinkContent(ctx context.Context, id string, ttl time.Duration) (link string, expires time.Time, err error) {
 	req := &pb.LinkContentRequest{Id: id}
 	if ttl != 0 {

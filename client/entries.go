@@ -30,8 +30,8 @@ func (c *Client) Entries(ctx context.Context, req *pb.ListEntriesRequest) iter.S
 
 type dotFilesKey struct{}
 
-// WatchDotFiles returns a context that makes [Client.Entries] call hidden if the listed server is known to omit dot
-// files, as nginx does.
+// WatchDotFiles returns a context that makes [Client.Entries] call the hidden function if the server being listed is
+// known to omit dot files, as nginx does.
 func WatchDotFiles(ctx context.Context, hidden func()) context.Context {
 	return context.WithValue(ctx, dotFilesKey{}, hidden)
 }
@@ -41,8 +41,8 @@ type entryStream struct {
 	req   *pb.ListEntriesRequest
 	retry *reconnect
 	yield func(*pb.Entry, error) bool
-	// last is the exact path of the last entry. It normally equals req.After, but a path that is
-	// not valid UTF-8 cannot be sent there, so req.After then keeps an earlier path.
+	// last is the exact path of the most recent entry. It normally equals req.After, the position from which the
+	// listing resumes, but req.After cannot hold a path that is invalid UTF-8.
 	last string
 }
 

@@ -15,7 +15,7 @@ import (
 
 // Error codes that this package generates. All other codes come from the server.
 const (
-	// CodeInvalid means that the configuration of the client is invalid.
+	// CodeInvalid means that the client's configuration is invalid.
 	CodeInvalid = "client.invalid"
 	// CodeUnreachable means that no server responded.
 	CodeUnreachable = "server.unreachable"
@@ -25,20 +25,20 @@ const (
 	CodeIncompatible = "server.incompatible"
 	// CodeInterrupted means that the caller's context was done before the call finished.
 	CodeInterrupted = "client.interrupted"
-	// CodeAuth means that the server requires different credentials and returned no error code.
+	// CodeAuth means that the server rejected the credentials without returning a more specific error code.
 	CodeAuth = "auth.required"
-	// CodeCanceled means that the awaited transfer was canceled.
+	// CodeCanceled means that the transfer being waited for was canceled.
 	CodeCanceled = "transfer.canceled"
-	// CodeInternal means that the server failed and returned no error code.
+	// CodeInternal means that the server failed without returning a more specific error code.
 	CodeInternal = "internal.error"
 )
 
 // Server error codes that this package handles.
 const (
-	// The server did not execute the request; another server may.
+	// The server did not execute the request, but another server might.
 	codeStopping = "server.stopping"
 	codeNotOwner = "server.not_owner"
-	// The server could not reach the responsible node; another server may.
+	// The server could not reach the node responsible for the request, but another server might.
 	codeNodeUnreachable = "node.unreachable"
 	// The content changed while it was being read.
 	codeSourceChanged = "source.changed"
@@ -56,18 +56,18 @@ const (
 	codeTooLarge = "request.too_large"
 )
 
-// Error is the type of all errors that the calls of this package return.
+// Error is the type of all errors returned by this package's API calls.
 type Error struct {
 	// Op is the attempted operation, such as "get transfer". ID identifies the transfer, group,
 	// task or node concerned, if any.
 	Op, ID string
-	// Code is stable; see the table of codes in the documentation.
+	// Code is a stable error code; see the documentation for the full list.
 	Code string
-	// Reason is a stable word that refines Code, such as "password_refused". Most errors have none.
+	// Reason is a stable identifier that refines Code, such as "password_refused". It is empty for most errors.
 	Reason string
 	// Field is the request field that was rejected, if any.
 	Field string
-	// Message describes the error for users.
+	// Message is a human-readable description of the error.
 	Message string
 	// Retryable reports whether the same call may succeed later.
 	Retryable bool
@@ -75,7 +75,7 @@ type Error struct {
 	// requested, or 0.
 	Busy       bool
 	RetryAfter time.Duration
-	// WebErrorStatus classifies a server's error with a value name from the WebErrorStatus enumeration, such as
+	// WebErrorStatus classifies an error from a server. It is the name of a value in the WebErrorStatus enum, such as
 	// "NOT_FOUND".
 	WebErrorStatus string
 	// Err is the cause, if the failure did not come from a server.
@@ -97,7 +97,7 @@ func (e *Error) Error() string {
 	return s
 }
 
-// Unwrap returns the cause, so that errors.Is finds context.Canceled.
+// Unwrap returns the underlying error, so that errors.Is can match context.Canceled.
 func (e *Error) Unwrap() error { return e.Err }
 
 // Is reports whether target is an *Error with the same code.
@@ -120,8 +120,8 @@ func CodeOf(err error) string {
 	return ""
 }
 
-// ErrorOf returns the error of a failed or canceled transfer. It returns nil if the transfer completed or is not
-// terminal.
+// ErrorOf returns the error for a failed or canceled transfer. It returns nil if the transfer completed successfully or
+// has not finished.
 func ErrorOf(t *pb.Transfer) error {
 	switch t.GetStatus() {
 	case pb.Transfer_FAILED:
@@ -134,7 +134,7 @@ func ErrorOf(t *pb.Transfer) error {
 	}
 }
 
-// Terminal reports whether a status is final. Only a retry takes a transfer out of a final status.
+// Terminal reports whether a status is final. A transfer leaves a final status only if it is retried.
 func Terminal(s pb.Transfer_Status) bool {
 	return s == pb.Transfer_COMPLETED || s == pb.Transfer_CANCELED || s == pb.Transfer_FAILED
 }
@@ -161,7 +161,7 @@ func translate(ctx context.Context, op, id string, err error) *Error {
 		return &Error{Op: op, ID: id, Code: CodeInterrupted, Message: ctx.Err().Error(), Err: context.Cause(ctx)}
 	}
 	if errors.Is(err, http.ErrServerClosed) {
-		// Config.HTTPClient returns this error to report that retries are useless.
+		// A custom Config.HTTPClient can return this error to indicate that the call should not be retried.
 		return &Error{Op: op, ID: id, Code: CodeUnreachable, Message: err.Error(), Err: err}
 	}
 	var ce *connect.Error
@@ -179,8 +179,8 @@ func translate(ctx context.Context, op, id string, err error) *Error {
 	return &Error{Op: op, ID: id, Code: code, Message: ce.Message(), Retryable: code == CodeUnreachable, Err: err}
 }
 
-// codeOfConnect returns the code for errors without details, which come from a proxy, from another
-// program, or from a broken connection.
+// codeOfConnect returns the error code for a Connect error that has no details attached. Such errors come from a proxy,
+// a server that is not godwit, or a broken connection.
 func codeOfConnect(ce *connect.Error) string {
 	switch ce.Code() {
 	case connect.CodeUnauthenticated, connect.CodePermissionDenied:
@@ -196,7 +196,7 @@ func codeOfConnect(ce *connect.Error) string {
 	return CodeInternal
 }
 
-// notSent reports whether the request was certainly not sent to a server.
+// notSent reports whether the request definitely never reached a server.
 func notSent(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "dial"

@@ -6,13 +6,13 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxFinalStates is the size of one generation of finalStates, so a watch remembers at least this many finished
-// transfers. After a reconnect, a watch of all transfers may repeat a final state if more than twice as many transfers
-// finished in the meantime.
+// maxFinalStates is the number of finished transfers that a watch is guaranteed to remember; it may remember up to
+// twice as many. After reconnecting, a watch of all transfers may yield a final state again if more than twice this
+// number finished in the meantime.
 const maxFinalStates = 50_000
 
-// finalState identifies one final state of a transfer. A transfer that is retried can reach a final
-// state more than once.
+// finalState identifies one occasion on which a transfer finished. A transfer that is retried can finish more than
+// once.
 type finalState struct {
 	status pb.Transfer_Status
 	at     time.Time
@@ -43,7 +43,7 @@ func (e *finalStates) add(t *pb.Transfer) bool {
 	return true
 }
 
-// remove deletes the entry for a transfer that is running again.
+// remove forgets the final state of a transfer that has been retried and is running again.
 func (e *finalStates) remove(id string) {
 	delete(e.recent, id)
 	delete(e.older, id)

@@ -7,14 +7,14 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// CreateGroup creates a transfer group. It is idempotent by name: if the name exists with the same
-// settings, it returns the existing group; with different settings it fails with "id.conflict".
+// CreateGroup creates a transfer group. If a group with the same name and settings already exists, it is returned
+// instead. If the settings differ, the call fails with "id.conflict".
 func (c *Client) CreateGroup(ctx context.Context, g *pb.Group) (*pb.Group, error) {
 	return call[*pb.Group](ctx, c, operation{name: "create group", id: g.GetName()}, &pb.CreateGroupRequest{Group: g})
 }
 
-// Group returns a transfer group with the order of its members. An unknown name fails with
-// "group.not_found".
+// Group returns a transfer group, including the order of its members. It fails with "group.not_found" if there is no
+// such group.
 func (c *Client) Group(ctx context.Context, name string) (*pb.Group, error) {
 	return call[*pb.Group](ctx, c, operation{name: "get group", id: name}, &pb.GetGroupRequest{Name: name})
 }
@@ -29,15 +29,14 @@ func (c *Client) Groups(ctx context.Context) iter.Seq2[*pb.Group, error] {
 	})
 }
 
-// UpdateGroup changes the fields that are set in req. The request is repeated under the same
-// conditions as [Client.Update].
+// UpdateGroup changes the fields that are set in req. It follows the same retry rules as [Client.Update].
 func (c *Client) UpdateGroup(ctx context.Context, req *pb.UpdateGroupRequest) (*pb.Group, error) {
 	op := operation{name: "update group", id: req.GetName(), nonIdempotent: req.GetEtag() != ""}
 	return call[*pb.Group](ctx, c, op, req)
 }
 
-// DeleteGroup removes a transfer group. It fails with "state.conflict" if a member is unfinished. The request is
-// retried after a lost response, and may then fail with "group.not_found".
+// DeleteGroup removes a transfer group. It fails with "state.conflict" if any member is unfinished. If the response is
+// lost, the request is retried and may then fail with "group.not_found".
 func (c *Client) DeleteGroup(ctx context.Context, name string) error {
 	_, err := call[*pb.DeleteGroupResponse](ctx, c, operation{name: "delete group", id: name}, &pb.DeleteGroupRequest{Name: name})
 	return err

@@ -13,7 +13,8 @@ import (
 // largeToken is the size in bytes above which a token may exceed a proxy's default limits.
 const largeToken = 4 << 10
 
-// headerLimit reports when a proxy rejects a large token, which would otherwise look like a broken connection.
+// headerLimit is an HTTP client that returns a descriptive error when a proxy rejects a token for being too large.
+// Otherwise the rejection would look like a broken connection.
 type headerLimit struct{ next connect.HTTPClient }
 
 func (l headerLimit) Do(r *http.Request) (*http.Response, error) {

@@ -11,8 +11,7 @@ import (
 	"sync"
 )
 
-// maxReason is the maximum number of bytes to read from a response that explains why a server is
-// not ready.
+// maxReason is the maximum number of bytes read from the body of a "not ready" response.
 const maxReason = 1 << 10
 
 // Health is the readiness of one server.

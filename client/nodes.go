@@ -6,7 +6,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Nodes returns the members of the cluster as the responding server sees them, ordered by name.
+// Nodes returns the cluster's members, as seen by the server that handles the call, ordered by name.
 func (c *Client) Nodes(ctx context.Context) ([]*pb.Node, error) {
 	res, err := c.AllNodes(ctx)
 	return res.GetNodes(), err
@@ -23,7 +23,7 @@ func (c *Client) DeleteNode(ctx context.Context, name string) error {
 	return err
 }
 
-// Node returns one member of the cluster. An unknown name fails with "node.not_found".
+// Node returns the named cluster member. It fails with "node.not_found" if there is no such node.
 func (c *Client) Node(ctx context.Context, name string) (*pb.Node, error) {
 	return call[*pb.Node](ctx, c, operation{name: "get node", id: name}, &pb.GetNodeRequest{Name: name})
 }

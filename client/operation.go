@@ -6,15 +6,14 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Operation is a handle on a transfer. The transfer runs whether or not a handle exists. An
-// Operation is not safe for concurrent use.
+// Operation is a handle to a transfer. The transfer runs independently of any handles. An Operation is not safe for
+// concurrent use.
 type Operation struct {
 	c    *Client
 	last *pb.Transfer
 }
 
-// Attach returns a handle on an existing transfer, regardless of which program created the
-// transfer.
+// Attach returns a handle to an existing transfer, which may have been created by another program.
 func (c *Client) Attach(ctx context.Context, id string) (*Operation, error) {
 	t, err := c.Get(ctx, id)
 	if err != nil {
@@ -23,7 +22,7 @@ func (c *Client) Attach(ctx context.Context, id string) (*Operation, error) {
 	return &Operation{c: c, last: t}, nil
 }
 
-// Download creates a transfer, starts it, and returns a handle on it.
+// Download creates and starts a transfer, and returns a handle to it.
 func (c *Client) Download(ctx context.Context, t *pb.Transfer) (*Operation, error) {
 	created, err := c.Create(ctx, t, true)
 	if err != nil {
@@ -32,8 +31,8 @@ func (c *Client) Download(ctx context.Context, t *pb.Transfer) (*Operation, erro
 	return &Operation{c: c, last: created}, nil
 }
 
-// Current returns a handle on each transfer that is not terminal. A program calls it at startup to
-// find its unfinished transfers.
+// Current returns handles to all unfinished transfers. Programs typically call it at startup to find the transfers left
+// from an earlier run.
 func (c *Client) Current(ctx context.Context) ([]*Operation, error) {
 	live := &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{
 		pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED,
@@ -54,11 +53,11 @@ func (o *Operation) ID() string { return o.last.GetId() }
 // Transfer returns the last state seen by this handle. The caller must not modify it.
 func (o *Operation) Transfer() *pb.Transfer { return o.last }
 
-// Wait waits until the transfer is terminal, and returns the last state seen. If progress is not nil, it is called with
-// each state, starting with the current state. The error is nil if the transfer completed, and is the transfer's own
-// error if the transfer failed (see [ErrorOf]). Any other error means that the watch stopped before the transfer
-// finished. Canceling ctx does not affect the transfer. If a completed transfer has its Attention field set, its result
-// may be wrong or incomplete.
+// Wait waits for the transfer to finish and returns the last state seen. If progress is not nil, it is called with the
+// current state and with each update. Wait returns a nil error if the transfer completed, and the transfer's own error
+// if it failed (see [ErrorOf]). Any other error means that Wait stopped before the transfer finished. Canceling ctx
+// does not affect the transfer. If a completed transfer has its Attention field set, its result may be wrong or
+// incomplete.
 func (o *Operation) Wait(ctx context.Context, progress func(*pb.Transfer)) (*pb.Transfer, error) {
 	for t, err := range o.c.Watch(ctx, o.ID()) {
 		if err != nil {

@@ -62,7 +62,7 @@ func (g *namespaceGuard) check(ctx context.Context) error {
 //go:embed released.txt
 var released string
 
-// releasedFields parses released into a map from message name to field names.
+// releasedFields returns a map from each message name to the fields that the message had when it was first released.
 var releasedFields = sync.OnceValue(func() map[string][]string {
 	fields := map[string][]string{}
 	for line := range strings.Lines(released) {
@@ -76,7 +76,8 @@ var releasedFields = sync.OnceValue(func() map[string][]string {
 // isNewerOption reports whether a field was added after its message was first released. A server ignores unknown fields
 // in the binary encoding but rejects them in JSON, so requests with these options are sent as JSON.
 func isNewerOption(field protoreflect.FieldDescriptor) bool {
-	// New messages need no check: an older server already rejects the unknown method or field that carries them.
+	// Fields of a message that is itself new need no check. An older server already rejects the method or parent field
+	// that uses the message.
 	known, isReleased := releasedFields()[string(field.ContainingMessage().Name())]
 	return isReleased && !slices.Contains(known, string(field.Name()))
 }
@@ -84,8 +85,8 @@ func isNewerOption(field protoreflect.FieldDescriptor) bool {
 // outlined caches the results of outlinedFields.
 var outlined sync.Map
 
-// outlinedFields returns the fields of a message that are newer options or may contain one. No request
-// has a recursive type.
+// outlinedFields returns the fields of m that older servers may not support, and the fields that may contain such a
+// field. The recursion terminates because no request type is recursive.
 func outlinedFields(m protoreflect.MessageDescriptor) []protoreflect.FieldDescriptor {
 	if known, ok := outlined.Load(m); ok {
 		return known.([]protoreflect.FieldDescriptor)
@@ -102,11 +103,13 @@ func outlinedFields(m protoreflect.MessageDescriptor) []protoreflect.FieldDescri
 	return found
 }
 
-// outline is a JSON skeleton of a message. It contains only the message's newer options, each set to null.
+// outline is a JSON skeleton of a message, used to test whether a server supports it. It contains only the fields that
+// older servers may not know, each set to null.
 type outline map[string]any
 
-// with adds the newer options of m to the outline, which stays nil if there are none. The elements of a repeated field
-// are merged into one.
+// with adds to the JSON skeleton o those fields of m that older servers may not support, and returns the result. If m
+// has no such fields, o is returned unchanged, even if it is nil. The elements of a repeated field are merged into a
+// single element.
 func (o outline) with(m protoreflect.Message) outline {
 	for _, field := range outlinedFields(m.Descriptor()) {
 		name := field.JSONName()
@@ -143,7 +146,7 @@ func (o outline) set(name string, value any) outline {
 
 func outlineOf(m proto.Message) outline { return outline(nil).with(m.ProtoReflect()) }
 
-// outlineCodec is a [connect.Codec] that sends an outline in place of the request.
+// outlineCodec is a [connect.Codec] that sends a JSON skeleton of the request instead of the request itself.
 type outlineCodec struct{ outline outline }
 
 func (outlineCodec) Name() string                  { return "json" }
@@ -153,9 +156,9 @@ func (outlineCodec) Unmarshal([]byte, any) error   { return nil }
 // probeField is a field name that is unknown to every server version and sorts after all real fields.
 const probeField = "zzProbe"
 
-// checkOptions checks that the server supports the newer options of a request that cannot be sent as JSON. It sends
-// their outline plus probeField. The server rejects the first unknown field, so all options are supported if it reports
-// probeField.
+// checkOptions checks that the server supports the newer fields in a request that cannot be sent as JSON. It sends a
+// JSON skeleton containing only those fields, followed by probeField. The server reports the first field that it does
+// not know, so if that is probeField, all the others are supported.
 func (s *server) checkOptions(ctx context.Context, req proto.Message, options outline) error {
 	codec := outlineCodec{options.set(probeField, nil)}
 	probe := s.newMethod(schemaOf(req.ProtoReflect().Descriptor()), connect.WithCodec(codec))
@@ -169,8 +172,9 @@ func (s *server) checkOptions(ctx context.Context, req proto.Message, options ou
 	return nil
 }
 
-// checkHostLimits is like checkOptions for the host limits in a streaming request, which is never sent as JSON. It
-// probes with a method that requires the same permission as a listing.
+// checkHostLimits is like checkOptions, but checks that the server supports host limits in a streaming request.
+// Streaming requests are never sent as JSON, so it probes with a unary method that requires the same permission as a
+// listing.
 func (s *server) checkHostLimits(ctx context.Context, req proto.Message) error {
 	if s.knowsHostLimits.Load() || !hasHostLimits(req) {
 		return nil
@@ -182,9 +186,9 @@ func (s *server) checkHostLimits(ctx context.Context, req proto.Message) error {
 	return err
 }
 
-// checkFeed rejects an update that turns a move into an outbox that keeps its source files, if the server runs release
-// 0.5.0. That release rejects such an outbox in other requests, but in an update it would drop the option and create a
-// mirror.
+// checkFeed prevents an update from being misapplied by a server running release 0.5.0, which does not support outbox
+// syncs that keep their source files. That release rejects the combination in other requests, but in an update it would
+// silently drop the outbox option and turn the sync into a mirror.
 func (c *Client) checkFeed(ctx context.Context, op operation, req *pb.UpdateSyncRequest) error {
 	fields := req.GetUpdateMask().GetPaths()
 	keepsSource := slices.Contains(fields, "remove_source") && !req.GetSync().GetRemoveSource()
@@ -224,8 +228,9 @@ func unknownField(ctx context.Context, err error) (field string, refused bool) {
 // maxRequest is the size in bytes of the largest request that a server accepts.
 const maxRequest = 3 << 19
 
-// strictSize returns a message's size in JSON, or 0 if it must be sent in the binary encoding, either because it has no
-// newer options or because even a current server would reject it as JSON.
+// strictSize decides whether m is sent as JSON, which makes an older server reject unknown fields instead of ignoring
+// them. If so, it returns the size of the JSON encoding. It returns 0 if m has no fields that an older server would
+// ignore, or if even a current server would reject the JSON.
 func strictSize(m proto.Message) int {
 	if outlineOf(m) == nil {
 		return 0
@@ -243,7 +248,8 @@ func (s *server) strictUnary(ctx context.Context, req proto.Message) (*connect.R
 	return strict.CallUnary(ctx, newUnaryRequest(ctx, req))
 }
 
-// outdated returns a "node.outdated" error on behalf of a server that is too old to report it.
+// outdated returns a "node.outdated" error saying that the server does not support feature. The client creates the
+// error because such a server is too old to report it.
 func (s *server) outdated(feature string) error {
 	return localRefusal(codeOutdated, fmt.Errorf("server %s is too old to support %s", s.base, feature))
 }

@@ -5,8 +5,8 @@ import "iter"
 // pageSize is how many groups or tasks are fetched at a time.
 const pageSize = 500
 
-// pages yields the entries of a list, starting at the page that token names and fetching further
-// pages as needed. An error ends the sequence.
+// pages yields the entries of a paginated list, starting at the given page token and fetching more pages as needed.
+// Iteration stops after an error.
 func pages[T any](token string, fetch func(token string) (page []T, next string, err error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for token := token; ; {

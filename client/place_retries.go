@@ -20,15 +20,16 @@ type placeRetries struct {
 	waiting func(*pb.RetryWait)
 }
 
-// WithPlaceRetries returns a context that sets how many times the server retries a busy location for [Client.Entries],
-// [Client.ComparePlaces] and [Client.PlanRemoval], unless the request sets its own count. If waiting is not nil, it is
-// called before each delay.
+// WithPlaceRetries returns a context that sets the retry count for [Client.Entries], [Client.ComparePlaces] and
+// [Client.PlanRemoval]. The server retries up to that many times if the remote location is busy, unless the request
+// specifies its own count. If waiting is not nil, it is called before each retry delay.
 func WithPlaceRetries(ctx context.Context, retries int32, waiting func(*pb.RetryWait)) context.Context {
 	return context.WithValue(ctx, placeRetriesKey{}, placeRetries{retries, waiting})
 }
 
-// WithRetryUnavailable returns a context that sets whether the retries of [WithPlaceRetries] also apply while a
-// location is unavailable, for example because it refuses connections. Servers running release 0.9.0 ignore it.
+// WithRetryUnavailable returns a context that controls whether the retries configured by [WithPlaceRetries] also apply
+// when a location is unavailable, for example because it refuses connections. Servers running release 0.9.0 ignore this
+// setting.
 func WithRetryUnavailable(ctx context.Context, enabled bool) context.Context {
 	return context.WithValue(ctx, retryUnavailableKey{}, enabled)
 }
@@ -52,7 +53,9 @@ func withPlaceRetries[Request proto.Message](ctx context.Context, req Request) R
 	return req
 }
 
-// reportWait reports whether a response is only a retry notification and, if so, passes it to the callback in ctx.
+// reportWait handles a response that carries no data and only announces that the server is waiting to retry. It passes
+// the announcement to the callback set by [WithPlaceRetries], if any, and reports whether the response was of this
+// kind.
 func reportWait(ctx context.Context, response proto.Message) bool {
 	r, ok := response.(interface{ GetWait() *pb.RetryWait })
 	if !ok || r.GetWait() == nil {

@@ -9,8 +9,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// ComparePlaces yields the differences between two files or folders, with running totals. They are equal only if the
-// sequence has no error and no difference.
+// ComparePlaces yields the differences between two files or folders, with running totals. The two are equal only if it
+// yields neither a difference nor an error.
 func (c *Client) ComparePlaces(ctx context.Context, req *pb.ComparePlacesRequest) iter.Seq2[*pb.ComparePlacesResponse, error] {
 	return responses[*pb.ComparePlacesResponse](ctx, c, "compare places", withPlaceRetries(ctx, req))
 }
@@ -22,21 +22,21 @@ func (c *Client) CompareNames(ctx context.Context, req *pb.CompareNamesRequest) 
 	return response.GetSame(), err
 }
 
-// PlanRemoval yields the entries that [Client.RemoveEntries] needs to remove a file or a folder. It
-// changes nothing.
+// PlanRemoval yields the entries to pass to [Client.RemoveEntries] in order to remove a file or folder. It does not
+// modify anything.
 func (c *Client) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest) iter.Seq2[*pb.PlanRemovalResponse, error] {
 	return responses[*pb.PlanRemovalResponse](ctx, c, "plan removal", withPlaceRetries(ctx, req))
 }
 
-// RemoveEntries removes up to 1,000 entries of a plan, and returns them. Entries that were not removed have their Error
-// field set.
+// RemoveEntries removes up to 1,000 entries obtained from [Client.PlanRemoval], and returns them. Entries that could
+// not be removed have their Error field set.
 func (c *Client) RemoveEntries(ctx context.Context, req *pb.RemoveEntriesRequest) ([]*pb.Entry, error) {
 	response, err := call[*pb.RemoveEntriesResponse](ctx, c, operation{name: "remove entries", noTimeout: true}, req)
 	return response.GetEntries(), err
 }
 
-// responses yields the messages of a stream that cannot resume. Other servers are tried only until the
-// first message. An error ends the sequence.
+// responses yields the messages of a non-resumable stream. It fails over to another server only before the first
+// message arrives. Iteration stops after an error.
 func responses[Response proto.Message](ctx context.Context, c *Client, name string, req proto.Message) iter.Seq2[Response, error] {
 	return func(yield func(Response, error) bool) {
 		retry := newReconnect(c)

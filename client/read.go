@@ -9,11 +9,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Read streams the result from the byte offset to its end, following a transfer that is still
-// running. After a broken connection the reader resumes, on another server if necessary. If the
-// transfer has restarted meanwhile, so that the remaining bytes may not match those already read,
-// the reader fails with "source.changed". The caller must close the reader. Its errors are of type
-// *[Error].
+// Read streams a transfer's result starting at the given byte offset. If the transfer is still running, the reader
+// waits for more data. If the connection breaks, the reader resumes, on another server if necessary. It fails with
+// "source.changed" if the transfer has restarted in the meantime, because the remaining bytes might not match those
+// already read. The caller must close the reader. Its errors are of type *[Error].
 func (c *Client) Read(ctx context.Context, id string, offset int64) io.ReadCloser {
 	ctx, cancel := context.WithCancel(ctx)
 	return &reader{
@@ -30,7 +29,8 @@ func (c *Client) Read(ctx context.Context, id string, offset int64) io.ReadClose
 // unknownRestarts is the value of reader.restarts before the first successful read.
 const unknownRestarts = -1
 
-// unverifiedRestarts never equals a real restart count, which prevents the reader from resuming on a second stream.
+// unverifiedRestarts is stored in reader.restarts if the transfer's restart count could not be fetched. It never
+// matches a real count, so the reader fails instead of resuming a broken stream whose content may have changed.
 const unverifiedRestarts = -2
 
 // reader implements io.ReadCloser. It is not safe for concurrent use.
@@ -49,7 +49,7 @@ type reader struct {
 	// restarts is the transfer's restart count when reading began.
 	restarts int32
 	retry    *reconnect
-	// err is returned by every further Read.
+	// err is a sticky error, returned by all subsequent calls to Read.
 	err error
 }
 
@@ -110,7 +110,9 @@ func (r *reader) verifyContent() *Error {
 		if failure.Code != CodeAuth || r.restarts != unknownRestarts {
 			return failure
 		}
-		// The token expired while the first stream waited for data. That stream is still valid.
+		// The token expired while the first stream was waiting for data, so the transfer's restart count cannot be
+		// fetched. The open stream still works, so keep reading. Do not resume it if it breaks, because a restart could
+		// not be detected.
 		r.restarts = unverifiedRestarts
 		r.verified = true
 		return nil

@@ -9,14 +9,14 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// CreateRemote creates a remote, so that transfers can name their source or destination as
-// NAME:PATH. It is idempotent by name, and fails with "remote.exists" if the remote has other
-// settings. No response ever contains the secret.
+// CreateRemote creates a remote, which lets transfers specify their source or destination as NAME:PATH. If a remote
+// with the same name exists, the call succeeds if the settings match and fails with "remote.exists" otherwise. The
+// secret is never included in responses.
 func (c *Client) CreateRemote(ctx context.Context, r *pb.Remote) (*pb.Remote, error) {
 	return call[*pb.Remote](ctx, c, operation{name: "create remote", id: r.GetName()}, &pb.CreateRemoteRequest{Remote: r})
 }
 
-// Remote returns the named remote. An unknown name fails with "remote.not_found".
+// Remote returns the named remote. It fails with "remote.not_found" if there is no such remote.
 func (c *Client) Remote(ctx context.Context, name string) (*pb.Remote, error) {
 	return call[*pb.Remote](ctx, c, operation{name: "get remote", id: name}, &pb.GetRemoteRequest{Name: name})
 }
@@ -29,15 +29,15 @@ func (c *Client) Remotes(ctx context.Context) iter.Seq2[*pb.Remote, error] {
 	})
 }
 
-// UpdateRemote sets the named fields of a remote, such as "secret" or "s3.region", to those of r.
-// Running transfers use the new values within a few seconds.
+// UpdateRemote copies the named fields, such as "secret" or "s3.region", from r to the stored remote. Running transfers
+// pick up the new values within a few seconds.
 func (c *Client) UpdateRemote(ctx context.Context, r *pb.Remote, fields ...string) (*pb.Remote, error) {
 	req := &pb.UpdateRemoteRequest{Remote: r, UpdateMask: &fieldmaskpb.FieldMask{Paths: fields}}
 	return call[*pb.Remote](ctx, c, operation{name: "update remote", id: r.GetName()}, req)
 }
 
-// DeleteRemote removes a remote, but none of its files. Without force it fails with "remote.in_use"
-// while unfinished transfers use the remote.
+// DeleteRemote removes a remote without deleting any of its files. Unless force is true, it fails with "remote.in_use"
+// if unfinished transfers use the remote.
 func (c *Client) DeleteRemote(ctx context.Context, name string, force bool) error {
 	_, err := call[*pb.DeleteRemoteResponse](ctx, c, operation{name: "delete remote", id: name}, &pb.DeleteRemoteRequest{Name: name, Force: force})
 	return err

@@ -26,7 +26,7 @@ type server struct {
 	// methods caches a Connect client per method, keyed by request type name. They are created lazily, because a
 	// command calls only a few.
 	methods sync.Map
-	// knowsHostLimits caches a successful checkHostLimits.
+	// knowsHostLimits is set once checkHostLimits has confirmed that the server supports host limits.
 	knowsHostLimits atomic.Bool
 }
 
@@ -38,12 +38,11 @@ func newServer(base string, cfg Config) *server {
 	return &server{base: base, client: &namespaceGuard{unguarded: s}}
 }
 
-// method is a Connect client for one method of a service. All methods share this one type.
-// Generated clients instantiate a type for each pair of request and response messages, which adds a
-// megabyte of code.
+// method is a Connect client for a single RPC method. Using one type for all methods saves a megabyte of code over the
+// generated clients, which instantiate a type for each request and response pair.
 type method = connect.Client[message, message]
 
-// message is a request or a response of any method.
+// message wraps the request or response of any RPC method.
 type message struct{ proto.Message }
 
 // method returns the client for the method that accepts req's type.
@@ -99,8 +98,8 @@ func (s *server) unary(ctx context.Context, req proto.Message) (*connect.Respons
 	if options := outlineOf(req); options != nil {
 		if strictSize(req) > 0 {
 			response, err := s.strictUnary(ctx, req)
-			// In JSON, a server also rejects unknown fields that are safe to ignore, so fall back to checking the
-			// outline, which has only the fields that must not be ignored.
+			// If the server rejected an unknown field, that field may be harmless to ignore. Fall through to check only
+			// the options that the server must support, and then send the request in binary.
 			if _, refused := unknownField(ctx, err); !refused {
 				return response, err
 			}
@@ -112,8 +111,9 @@ func (s *server) unary(ctx context.Context, req proto.Message) (*connect.Respons
 	return s.method(req).CallUnary(ctx, newUnaryRequest(ctx, req))
 }
 
-// newUnaryRequest wraps req and, for a retry, adds the time since the first attempt as a header. Without it, the server
-// would not return the transfer created by the first attempt if a consumer already took its file.
+// newUnaryRequest wraps req in a Connect request. For a retry, it adds a header with the time since the first attempt.
+// This lets the server recognize a transfer that the first attempt created, and return it even if its output file has
+// since been removed.
 func newUnaryRequest(ctx context.Context, req proto.Message) *connect.Request[message] {
 	request := connect.NewRequest(&message{req})
 	if began, repeated := ctx.Value(firstAttemptKey{}).(time.Time); repeated {
@@ -138,8 +138,8 @@ func (s *server) stream(ctx context.Context, req proto.Message) (*connect.Server
 // failures holds each server's last error, by server index. The entry for an untried server is nil.
 type failures []*Error
 
-// starting reports whether any server rejected the request because of its own state, for example because it is
-// starting. That server, or another one that takes over its jobs, will soon accept the request.
+// starting reports whether any server rejected the request because it was temporarily unable to serve, for example
+// while starting up. If so, that server or one that takes over its jobs will soon accept the request.
 func (f failures) starting() bool {
 	return slices.ContainsFunc(f, func(e *Error) bool { return e != nil && e.notExecuted() })
 }

@@ -19,10 +19,9 @@ const spoolChunk = 256 << 10
 // for 30 seconds, and proxies have similar limits.
 const spoolKeepAlive = 10 * time.Second
 
-// Spool sends the content of r to the server, which stores it as the source for a later upload with
-// upload.spooled set. It returns the URL of the source and its size in bytes. Because r can be read
-// only once, another server is tried only if no more than the first 256 KiB have been read.
-// Reads from r may block for any length of time.
+// Spool uploads the content of r to the server, which stores it for use as the source of a later upload with
+// upload.spooled set. It returns the source URL and the size in bytes. Because r cannot be rewound, Spool fails over to
+// another server only while it has read no more than the first 256 KiB. Reads from r may block indefinitely.
 func (c *Client) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	src := &spoolSource{r: r}
 	first, err := src.read(make([]byte, spoolChunk))
@@ -61,7 +60,8 @@ func toError(ctx context.Context, err error) *Error {
 // spoolSource reads a source in chunks.
 type spoolSource struct {
 	r io.Reader
-	// ended is set after the last chunk is read. pastFirst is set once reading goes beyond the first chunk.
+	// ended is set once the last chunk has been read. pastFirst is set once more than one chunk has been read, after
+	// which the upload can no longer fail over to another server.
 	ended, pastFirst bool
 	err              *Error
 }

@@ -17,14 +17,14 @@ func (c *Client) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) (*pb
 	return call[*pb.Sync](ctx, c, operation{name: "create sync", id: req.GetSync().GetName()}, req)
 }
 
-// NameSync returns the sync name that a one-time copy or move of a folder would use. It has no side effects.
+// NameSync returns the name of the sync that would be used for a one-time folder copy or move. It has no side effects.
 func (c *Client) NameSync(ctx context.Context, req *pb.NameSyncRequest) (string, error) {
 	response, err := call[*pb.NameSyncResponse](ctx, c, operation{name: "name sync"}, req)
 	return response.GetName(), err
 }
 
-// UpdateSync sets the named fields, such as "cron" or "filter.exclude", from values. The sync is identified by the name
-// in values. Its other settings and its index are kept.
+// UpdateSync copies the named fields, such as "cron" or "filter.exclude", from values to the sync with the same name.
+// The sync's other settings and its index are unchanged.
 func (c *Client) UpdateSync(ctx context.Context, values *pb.Sync, fields ...string) (*pb.Sync, error) {
 	req := &pb.UpdateSyncRequest{Sync: values, UpdateMask: &fieldmaskpb.FieldMask{Paths: fields}}
 	op := operation{name: "update sync", id: values.GetName()}
@@ -34,7 +34,8 @@ func (c *Client) UpdateSync(ctx context.Context, values *pb.Sync, fields ...stri
 	return call[*pb.Sync](ctx, c, op, req)
 }
 
-// Sync returns a sync with its current or last run. An unknown name fails with "sync.not_found".
+// Sync returns a sync, including its current or most recent run. It fails with "sync.not_found" if there is no such
+// sync.
 func (c *Client) Sync(ctx context.Context, name string) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "get sync", id: name}, &pb.GetSyncRequest{Name: name})
 }
@@ -61,21 +62,21 @@ func (c *Client) ListSyncs(ctx context.Context, filter *pb.ListSyncsRequest) ite
 	})
 }
 
-// RunSync requests a run that lists the source after this call, and returns that run. An unfinished run is resumed and
-// finished first. A dry run only reports what it would do, and does not change the sync; use [Client.WatchSync] to
-// follow it.
+// RunSync requests a new run of a sync and returns it. The run lists the source only after this call is made, so it
+// sees all earlier changes. If an earlier run is unfinished, it is resumed and completed first. A dry run only reports
+// what would be done and does not change the sync; use [Client.WatchSync] to follow it.
 func (c *Client) RunSync(ctx context.Context, name string, dryRun bool) (*pb.Sync, error) {
 	return c.RunSyncFiles(ctx, name, nil, dryRun)
 }
 
-// RunSyncFiles is like [Client.RunSync] for the files with the given paths, which are relative to the
-// source. The run lists neither folder and deletes nothing. Without paths it is an ordinary run.
+// RunSyncFiles is like [Client.RunSync], but syncs only the given paths, which are relative to the source. The run does
+// not list the source or destination, and deletes nothing. With no paths, it is equivalent to RunSync.
 func (c *Client) RunSyncFiles(ctx context.Context, name string, files []string, dryRun bool) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "run sync", id: name}, &pb.RunSyncRequest{Name: name, DryRun: dryRun, Files: files})
 }
 
-// RunSyncFailed is like [Client.RunSyncFiles] for the files that failed in the last run. It fails with "state.conflict"
-// if there are none, or if the failures can only be retried by a full run.
+// RunSyncFailed is like [Client.RunSyncFiles], but syncs the files that failed in the last run. It fails with
+// "state.conflict" if there are none, or if the failures can be retried only by a full run.
 func (c *Client) RunSyncFailed(ctx context.Context, name string, dryRun bool) (*pb.Sync, error) {
 	op := operation{name: "run sync", id: name, nonIdempotent: true}
 	return call[*pb.Sync](ctx, c, op, &pb.RunSyncRequest{Name: name, DryRun: dryRun, Failed: true})
@@ -96,13 +97,13 @@ func (c *Client) CancelSync(ctx context.Context, name string) (*pb.Sync, error) 
 	return call[*pb.Sync](ctx, c, operation{name: "cancel sync", id: name}, &pb.CancelSyncRequest{Name: name})
 }
 
-// ApproveSync approves the pending deletions, and returns the run that follows them.
+// ApproveSync approves a sync's pending deletions and returns the run that will start after they are carried out.
 func (c *Client) ApproveSync(ctx context.Context, name string) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "approve sync", id: name, nonIdempotent: true}, &pb.ApproveSyncRequest{Name: name})
 }
 
-// AcknowledgeSync records that the caller saw why a sync needs attention. If run is not 0, it acknowledges only that
-// run's result. It is idempotent.
+// AcknowledgeSync marks the problem that a sync is reporting as seen. If run is not 0, only the result of that run is
+// acknowledged. It is idempotent.
 func (c *Client) AcknowledgeSync(ctx context.Context, name string, run int32) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "acknowledge sync", id: name}, &pb.AcknowledgeSyncRequest{Name: name, Run: run})
 }
@@ -162,8 +163,9 @@ func (c *Client) SyncEntries(ctx context.Context, name string, outcomes ...pb.Sy
 	return c.SyncRunEntries(ctx, name, 0, outcomes...)
 }
 
-// SyncRunEntries is like [Client.SyncEntries] for the given run number. For runs before the last, only changes are
-// available. Unlike SyncEntries, it returns a dry run's report even while deletions await approval.
+// SyncRunEntries is like [Client.SyncEntries], but for the run with the given number. For older runs, only the changed
+// entries are available. Unlike SyncEntries, it can return a dry run's report even while deletions are awaiting
+// approval.
 func (c *Client) SyncRunEntries(ctx context.Context, name string, run int32, outcomes ...pb.SyncEntry_Outcome) iter.Seq2[*pb.SyncEntry, error] {
 	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, &pb.ListSyncEntriesRequest{Name: name, Run: run, Outcomes: outcomes})
 }
@@ -175,15 +177,14 @@ func (c *Client) SyncChanges(ctx context.Context, name string, run int32, after 
 	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, req)
 }
 
-// VerifySync compares the destination of a sync with its index. If content is true, it also reads
-// each file. It yields each file as UNCHANGED, or as FAILED with the difference. An error ends the
-// sequence.
+// VerifySync checks a sync's destination against its index. If content is true, it also reads each file. Each file is
+// yielded as UNCHANGED, or as FAILED with a description of the mismatch. Iteration stops after an error.
 func (c *Client) VerifySync(ctx context.Context, name string, content bool) iter.Seq2[*pb.SyncEntry, error] {
 	return c.syncEntries(ctx, operation{name: "verify sync", id: name}, &pb.VerifySyncRequest{Name: name, Content: content})
 }
 
-// syncEntries retries a failed call only before the first entry, because a later attempt might see
-// a different run.
+// syncEntries yields the sync entries that the server streams in response to req. A failed call is retried only if no
+// entry has been yielded yet, because a second attempt might return the entries of a different run.
 func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Message) iter.Seq2[*pb.SyncEntry, error] {
 	return func(yield func(*pb.SyncEntry, error) bool) {
 		for retry, started := newReconnect(c), false; ; {
@@ -211,7 +212,7 @@ func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Messag
 	}
 }
 
-// receive calls take for each message of one stream. The result done is true if take returned
+// receive opens a stream and calls take for each message. done reports whether take stopped the stream by returning
 // false.
 func receive[M proto.Message](ctx context.Context, s *server, req proto.Message, take func(M) bool) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)

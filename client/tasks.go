@@ -9,18 +9,18 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Task returns the current state of a background task. An unknown id fails with "task.not_found".
+// Task returns the current state of a background task. It fails with "task.not_found" if there is no such task.
 func (c *Client) Task(ctx context.Context, id string) (*pb.Task, error) {
 	return call[*pb.Task](ctx, c, operation{name: "get task", id: id}, &pb.GetTaskRequest{Id: id})
 }
 
-// Tasks yields the background tasks with one of the statuses, or all tasks if no status is given,
-// ordered by id. It fetches pages as needed. An error ends the sequence.
+// Tasks yields the background tasks that have one of the given statuses, ordered by ID. With no statuses, it yields all
+// tasks. Pages are fetched as needed. Iteration stops after an error.
 func (c *Client) Tasks(ctx context.Context, statuses ...pb.Task_Status) iter.Seq2[*pb.Task, error] {
 	return c.ListTasks(ctx, &pb.ListTasksRequest{Statuses: statuses})
 }
 
-// ListTasks is like [Client.Tasks], with all filters of the API.
+// ListTasks is like [Client.Tasks], but supports all of the API's filters.
 func (c *Client) ListTasks(ctx context.Context, filter *pb.ListTasksRequest) iter.Seq2[*pb.Task, error] {
 	return pages(filter.GetPageToken(), func(token string) ([]*pb.Task, string, error) {
 		req := &pb.ListTasksRequest{PageSize: pageSize}
@@ -31,14 +31,13 @@ func (c *Client) ListTasks(ctx context.Context, filter *pb.ListTasksRequest) ite
 	})
 }
 
-// RedeliverTask delivers a finished task again, under the same id. The request is sent to another server only if the
-// first server was not reached.
+// RedeliverTask delivers a finished task again with the same ID. The request is retried on another server only if the
+// first could not be reached.
 func (c *Client) RedeliverTask(ctx context.Context, id string) (*pb.Task, error) {
 	return call[*pb.Task](ctx, c, operation{name: "redeliver task", id: id, nonIdempotent: true}, &pb.RedeliverTaskRequest{Id: id})
 }
 
-// UpdateTask changes the webhook of a task: fields that are set in webhook replace the task's
-// values. The task is then delivered immediately.
+// UpdateTask updates a task's webhook with the fields that are set in webhook, and then delivers the task immediately.
 func (c *Client) UpdateTask(ctx context.Context, id string, webhook *pb.Webhook) (*pb.Task, error) {
 	return call[*pb.Task](ctx, c, operation{name: "update task", id: id}, &pb.UpdateTaskRequest{Id: id, Webhook: webhook})
 }

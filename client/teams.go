@@ -10,13 +10,13 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Caller returns the identity of the client as the server sees it: name, role and namespace.
+// Caller returns the client's name, role and namespace, as seen by the server.
 func (c *Client) Caller(ctx context.Context) (*pb.Caller, error) {
 	return call[*pb.Caller](ctx, c, operation{name: "identify caller"}, &pb.GetCallerRequest{})
 }
 
-// CreateNamespace creates a namespace. It is idempotent by name, and fails with "namespace.exists" if
-// the namespace has other settings.
+// CreateNamespace creates a namespace. If one with the same name exists, the call succeeds if the settings match and
+// fails with "namespace.exists" otherwise.
 func (c *Client) CreateNamespace(ctx context.Context, n *pb.Namespace) (*pb.Namespace, error) {
 	return call[*pb.Namespace](ctx, c, operation{name: "create namespace", id: n.GetName()}, &pb.CreateNamespaceRequest{Namespace: n})
 }
@@ -33,14 +33,14 @@ func (c *Client) Namespaces(ctx context.Context) ([]*pb.Namespace, error) {
 	return list.GetNamespaces(), err
 }
 
-// UpdateNamespace sets the named fields of a namespace, such as "weight" or "max_running", to those of n.
+// UpdateNamespace copies the named fields, such as "weight" or "max_running", from n to the stored namespace.
 func (c *Client) UpdateNamespace(ctx context.Context, n *pb.Namespace, fields ...string) (*pb.Namespace, error) {
 	req := &pb.UpdateNamespaceRequest{Namespace: n, UpdateMask: &fieldmaskpb.FieldMask{Paths: fields}}
 	return call[*pb.Namespace](ctx, c, operation{name: "update namespace", id: n.GetName()}, req)
 }
 
-// DeleteNamespace removes a namespace with its tokens and bindings, but none of its files. It fails
-// with "namespace.in_use" while the namespace owns anything else.
+// DeleteNamespace removes a namespace along with its tokens and bindings. It does not delete any files. It fails with
+// "namespace.in_use" if the namespace still owns any other resources.
 func (c *Client) DeleteNamespace(ctx context.Context, name string) error {
 	_, err := call[*pb.DeleteNamespaceResponse](ctx, c, operation{name: "delete namespace", id: name}, &pb.DeleteNamespaceRequest{Name: name})
 	return err
@@ -70,13 +70,13 @@ func (c *Client) RevokeToken(ctx context.Context, name string) error {
 	return err
 }
 
-// CreateBinding gives a role in the client's namespace to the OIDC tokens that match b. It is idempotent.
+// CreateBinding grants a role in the client's namespace to OIDC tokens that match b. It is idempotent.
 func (c *Client) CreateBinding(ctx context.Context, b *pb.Binding) (*pb.Binding, error) {
 	return call[*pb.Binding](ctx, c, operation{name: "create binding"}, &pb.CreateBindingRequest{Binding: b})
 }
 
-// Bindings returns the bindings of the client's namespace, or all bindings under the same
-// conditions as [Client.Tokens].
+// Bindings returns the role bindings in the client's namespace. Like [Client.Tokens], it covers all namespaces for a
+// root client with no namespace configured.
 func (c *Client) Bindings(ctx context.Context) ([]*pb.Binding, error) {
 	list, err := call[*pb.ListBindingsResponse](ctx, c, operation{name: "list bindings"}, &pb.ListBindingsRequest{})
 	return list.GetBindings(), err

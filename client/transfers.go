@@ -10,10 +10,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Create creates a transfer, and starts it if start is true. It is idempotent by id: if the id exists with the same
-// settings, it returns the existing transfer; with different settings it fails with "id.conflict". It fails with the
-// same code if that transfer completed before the call and its result is missing. If the id is empty, the client
-// generates one, so that a lost response cannot create two transfers.
+// Create creates a transfer, and starts it if start is true. If a transfer with the same ID and settings already
+// exists, it is returned instead. The call fails with "id.conflict" if the settings differ, or if the existing transfer
+// completed before the call and its result is missing. If the ID is empty, the client generates one, so that a retry
+// after a lost response cannot create a duplicate.
 func (c *Client) Create(ctx context.Context, t *pb.Transfer, start bool) (*pb.Transfer, error) {
 	if t.GetId() == "" {
 		t = proto.CloneOf(t)
@@ -57,9 +57,9 @@ func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest)
 	return results, nil
 }
 
-// Replace is like [Client.Create], but applies the new settings, such as the URL, headers or limits, to an existing
-// download with this id that is neither running nor completed. When the download is next started, resumed or retried,
-// it keeps its partial data if the content is the same.
+// Replace is like [Client.Create], but if a download with the same ID exists and is neither running nor completed, it
+// updates that download's settings, such as the URL, headers or limits. When the download next runs, it keeps its
+// partial data if the content is unchanged.
 func (c *Client) Replace(ctx context.Context, t *pb.Transfer, start bool) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "replace transfer", id: t.GetId()},
 		&pb.CreateTransferRequest{Transfer: t, Start: &start, Replace: true})
@@ -89,30 +89,31 @@ func (c *Client) List(ctx context.Context, filter *pb.ListTransfersRequest) iter
 	})
 }
 
-// Summary returns the counts and rates of the cluster. Its cost does not depend on the number of
-// transfers.
+// Summary returns cluster-wide transfer counts and rates. Its cost does not depend on the number of transfers.
 func (c *Client) Summary(ctx context.Context) (*pb.Summary, error) {
 	return call[*pb.Summary](ctx, c, operation{name: "get summary"}, &pb.GetSummaryRequest{})
 }
 
-// Start starts an idle transfer. It has no effect on a running transfer. The request is retried after a lost response,
-// and then fails with "state.conflict" if the transfer finished in the meantime.
+// Start starts an idle transfer. It has no effect on a running transfer. If the response is lost, the request is
+// retried, and fails with "state.conflict" if the transfer has finished in the meantime.
 func (c *Client) Start(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "start transfer", id: id}, &pb.StartTransferRequest{Id: id})
 }
 
-// Pause stops a transfer until [Client.Resume]. Its partial data is kept. The request is retried as for [Client.Start].
+// Pause stops a transfer until [Client.Resume] is called. Its partial data is kept. It follows the same retry rules as
+// [Client.Start].
 func (c *Client) Pause(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id})
 }
 
-// PauseUnattended is like [Client.Pause], but any godwit command that follows the transfer resumes it.
+// PauseUnattended is like [Client.Pause], but the transfer resumes automatically when a godwit command starts watching
+// it.
 func (c *Client) PauseUnattended(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id, Unattended: true})
 }
 
-// Resume undoes [Client.Pause], and also resumes a transfer paused by a recoverable error. The request is retried as
-// for [Client.Start].
+// Resume resumes a transfer that was paused by [Client.Pause] or by a recoverable error. It follows the same retry
+// rules as [Client.Start].
 func (c *Client) Resume(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "resume transfer", id: id}, &pb.ResumeTransferRequest{Id: id})
 }
@@ -135,16 +136,16 @@ func (c *Client) Acknowledge(ctx context.Context, id string) (*pb.Transfer, erro
 		&pb.AcknowledgeTransferRequest{Id: id})
 }
 
-// Delete removes a finished transfer, including the partial data of a failed one. It never removes the result. The
-// request is retried after a lost response, and may then fail with "transfer.not_found".
+// Delete removes a finished transfer and any partial data left by a failure. It never removes the transferred file. If
+// the response is lost, the request is retried and may then fail with "transfer.not_found".
 func (c *Client) Delete(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteTransferResponse](ctx, c, operation{name: "delete transfer", id: id}, &pb.DeleteTransferRequest{Id: id})
 	return err
 }
 
-// Bulk applies one action to many transfers, or reports which transfers it would change. It has no
-// timeout. A repeated request continues with the remaining transfers. With the retry action, the
-// request is sent to another server only if the first server was not reached.
+// Bulk applies an action to many transfers, or reports which transfers would be affected. It has no timeout. If the
+// request is repeated, it continues with the remaining transfers. For the retry action, the request is sent to another
+// server only if the first could not be reached.
 func (c *Client) Bulk(ctx context.Context, req *pb.BulkTransfersRequest) (*pb.BulkTransfersResponse, error) {
 	op := operation{
 		name:          "change transfers",
@@ -171,17 +172,16 @@ func (c *Client) Inspect(ctx context.Context, req *pb.InspectSourceRequest) (*pb
 	return call[*pb.InspectSourceResponse](ctx, c, operation{name: "inspect source", noTimeout: true}, req)
 }
 
-// FindResult returns the completed transfer whose result is at the destination of t and matches the
-// current content of the source. It returns nil if the content must be copied. If adopt is
-// true, a destination without a recorded download is accepted if it has the size of the source and
-// is not older.
+// FindResult checks whether t's destination is already up to date with its source. If so, it returns the completed
+// transfer that produced it; otherwise it returns nil. If adopt is true, a destination with no recorded download is
+// considered up to date if it has the same size as the source and is not older.
 func (c *Client) FindResult(ctx context.Context, t *pb.Transfer, adopt bool) (*pb.Transfer, error) {
 	res, err := c.CompareResult(ctx, &pb.FindResultRequest{Transfer: t, Adopt: adopt})
 	return res.GetTransfer(), err
 }
 
-// CompareResult is like [Client.FindResult], but returns the whole response, which also reports whether an unfinished
-// upload's source changed.
+// CompareResult is like [Client.FindResult], but returns the full response, which also indicates whether the source of
+// an unfinished upload has changed.
 func (c *Client) CompareResult(ctx context.Context, req *pb.FindResultRequest) (*pb.FindResultResponse, error) {
 	op := operation{name: "find result", id: req.GetTransfer().GetId(), noTimeout: true}
 	return call[*pb.FindResultResponse](ctx, c, op, req)

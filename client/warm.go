@@ -7,9 +7,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// CreateWarmSet creates a warm set. It is idempotent by name: if the name exists with the same
-// settings, it returns the existing set; with different settings it fails with "id.conflict". If
-// the webhook has no secret, the server generates one and returns it only in this response.
+// CreateWarmSet creates a warm set. If a set with the same name and settings already exists, it is returned instead. If
+// the settings differ, the call fails with "id.conflict". If the webhook has no secret, the server generates one and
+// returns it only in this response.
 func (c *Client) CreateWarmSet(ctx context.Context, s *pb.WarmSet) (*pb.WarmSet, error) {
 	return call[*pb.WarmSet](ctx, c, operation{name: "create warm set", id: s.GetName()}, &pb.CreateWarmSetRequest{WarmSet: s})
 }
@@ -19,7 +19,7 @@ func (c *Client) ReplaceWarmSet(ctx context.Context, s *pb.WarmSet) (*pb.WarmSet
 	return call[*pb.WarmSet](ctx, c, operation{name: "replace warm set", id: s.GetName()}, &pb.CreateWarmSetRequest{WarmSet: s, Replace: true})
 }
 
-// WarmSet returns a warm set with its items. An unknown name fails with "warm.not_found".
+// WarmSet returns a warm set, including its items. It fails with "warm.not_found" if there is no such set.
 func (c *Client) WarmSet(ctx context.Context, name string) (*pb.WarmSet, error) {
 	return call[*pb.WarmSet](ctx, c, operation{name: "get warm set", id: name}, &pb.GetWarmSetRequest{Name: name})
 }

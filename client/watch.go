@@ -29,7 +29,7 @@ func (c *Client) WatchQueued(ctx context.Context, ids ...string) iter.Seq2[*pb.T
 	return c.WatchWith(ctx, &pb.WatchTransfersRequest{Ids: ids, SkipQueued: true})
 }
 
-// WatchWith is like [Client.Watch], with all options of the request.
+// WatchWith is like [Client.Watch], but supports all of the request's options.
 func (c *Client) WatchWith(ctx context.Context, req *pb.WatchTransfersRequest) iter.Seq2[*pb.Transfer, error] {
 	ids := req.GetIds()
 	return func(yield func(*pb.Transfer, error) bool) {
@@ -64,16 +64,17 @@ type watch struct {
 	all     bool
 	pending map[string]bool
 	ended   finalStates
-	// pauses maps each paused transfer to the pause that the current stream already yielded.
+	// pauses holds the last paused state yielded for each transfer on the current stream, to suppress duplicates.
 	pauses map[string]*pb.Transfer
 	retry  *reconnect
 	brief  bool
-	// skipQueued applies only to the first stream.
+	// skipQueued omits the initial state of queued transfers. It applies only to the first stream, not after
+	// reconnecting.
 	skipQueued bool
 }
 
-// stream watches the transfers on one server. The result more is false if the consumer stopped iterating. If the stream
-// ends while transfers are pending, the server is stopping, which counts as a failure.
+// stream watches the transfers on a single server. It returns more == false if the caller stopped iterating. A stream
+// that ends while transfers are still pending means that the server is shutting down, and is treated as a failure.
 func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfer, error) bool) (failure *Error, more bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -91,7 +92,8 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 			return nil, false
 		}
 	}
-	// Proxies close idle streams. Do not count the idle time as a server outage.
+	// If the server accepted the stream and it stayed open for a while, a proxy probably closed it for being idle.
+	// Count that as a response, so that the idle time is not mistaken for a server outage.
 	if time.Since(began) >= w.retry.c.cfg.CallTimeout && strings.HasPrefix(s.ResponseHeader().Get("Content-Type"), "application/connect") {
 		w.retry.ok()
 	}
@@ -109,8 +111,8 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 	}, true
 }
 
-// update stores a state, and reports whether it is new. A non-final state follows a final state
-// only if the transfer was retried.
+// update records a state received from the server, and reports whether it should be yielded, that is, whether it is not
+// a duplicate. A finished transfer becomes pending again if it is retried.
 func (w *watch) update(t *pb.Transfer) bool {
 	if w.repeatsPause(t) {
 		return false
@@ -126,9 +128,9 @@ func (w *watch) update(t *pb.Transfer) bool {
 	return true
 }
 
-// repeatsPause records a transfer's pause and reports whether the same pause was already yielded. Only pauses that the
-// application must resume are deduplicated, because an automatic pause may end and an identical one begin between two
-// states.
+// repeatsPause reports whether t is a duplicate of a paused state that was already yielded, and records it for next
+// time. Only pauses that require an explicit resume are deduplicated, because an automatic pause can end and start
+// again between two updates.
 func (w *watch) repeatsPause(t *pb.Transfer) bool {
 	reasons := t.GetPauseReasons()
 	if t.GetStatus() != pb.Transfer_PAUSED || slices.Contains(reasons, pb.Transfer_SYSTEM_POLICY) {

@@ -30,7 +30,7 @@ var ErrInUse = node.ErrInUse
 type Options struct {
 	// Logger receives log output. By default, logs are discarded.
 	Logger *slog.Logger
-	// Slots is how many transfers run at a time.
+	// Slots is the maximum number of transfers that run concurrently.
 	Slots int
 	// MemoryBudget limits the total size of transfer buffers, in bytes.
 	MemoryBudget int64
@@ -114,12 +114,13 @@ func (e *Engine) Close() error {
 	if e.backgroundWorker != nil {
 		return e.backgroundWorker.Close()
 	}
-	// Otherwise the node would wait for these connections to close.
+	// Close idle connections first, or the node would wait for them during shutdown.
 	e.node.HTTPClient().CloseIdleConnections()
 	return e.node.Close(context.Background()) // the node has its own shutdown timeout
 }
 
-// untilClosed sends requests to a node, and prevents client retries after the node stops.
+// untilClosed sends HTTP requests to an embedded node. Once the node has stopped, it fails them in a way that the
+// client does not retry.
 type untilClosed struct{ node *node.Attachment }
 
 func (u untilClosed) Do(r *http.Request) (*http.Response, error) {

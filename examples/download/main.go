@@ -48,8 +48,8 @@ func run(ctx context.Context, urls []string) error {
 	return nil
 }
 
-// attach shows a download's progress until it finishes, and then acknowledges it. Until then, every run of the program
-// finds it again.
+// attach shows a download's progress until it finishes, and then acknowledges it. An unacknowledged download is picked
+// up again the next time the program runs.
 func attach(ctx context.Context, t *godwit.Transfer) error {
 	name := filepath.Base(t.Path)
 	for t, err := range t.Watch(ctx) {

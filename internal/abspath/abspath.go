@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Of is like [filepath.Abs], but ".." after a symbolic link is the parent of the link's target, as for the
-// operating system. Other links stay in the path.
+// Of is like [filepath.Abs], but resolves ".." after a symbolic link to the parent of the link's target, as the
+// operating system does. Other symbolic links are not resolved.
 func Of(path string) (string, error) {
 	if filepath.IsAbs(path) {
 		return Join("/", path), nil
@@ -47,7 +47,7 @@ func Resolve(path string) string {
 	return path
 }
 
-// followLink returns the target of a symbolic link, and any other path as it is.
+// followLink returns the target of path if it is a symbolic link, and path itself otherwise.
 func followLink(path string) string {
 	if info, err := os.Lstat(path); err != nil || info.Mode().Type() != fs.ModeSymlink {
 		return path

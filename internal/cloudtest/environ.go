@@ -11,9 +11,9 @@ import (
 //go:embed loopback.env
 var settings string
 
-// Environ returns an environment for a process, in the form of os.Environ. It has the variables of
-// base, then those that point each cloud service at an unused loopback address, and then more. Of two
-// values for one variable, the later one takes precedence.
+// Environ returns an environment for a subprocess, in the form of os.Environ. It consists of base, followed by
+// variables that point each cloud service at an unused loopback address, followed by more. If a variable appears more
+// than once, the last value takes precedence.
 func Environ(base []string, more ...string) []string {
 	var loopback []string
 	for line := range strings.Lines(settings) {

@@ -8,19 +8,22 @@ import (
 )
 
 const (
-	// queueDelay is the increase in round-trip time that indicates a queue. It exceeds the 40 ms of a delayed ACK.
+	// queueDelay is the increase in round-trip time that is taken as a sign of queuing. It is larger than the 40 ms
+	// that a delayed ACK can add.
 	queueDelay = 60 * time.Millisecond
-	// maxDetour is the most that distance alone can add to the nearest host's round-trip time. It is used to detect
-	// queuing for a host whose connections were all opened while the link was congested.
+	// maxDetour is the most that distance alone can add to a host's round-trip time, compared with the nearest host.
+	// Any more is taken as a sign of queuing. This detects congestion even if all connections to a host were opened
+	// while the link was congested, so that its normal round-trip time is unknown.
 	maxDetour = 350 * time.Millisecond
-	// nearestMemory is how long a host is remembered as the nearest after it last showed queuing delay.
+	// nearestMemory is how long an entry in [Nearest] is kept after its host last showed queuing delay.
 	nearestMemory = 5 * time.Minute
-	// A request's traffic shows in the statistics after settleTrips round trips, and at least minSettleTime.
-	// dialSettleTime is the minimum while the round-trip time is unknown or a dial may be delayed by queuing.
+	// A new request is assumed to affect the statistics after settleTrips round trips, but no sooner than
+	// minSettleTime. dialSettleTime is used as the minimum instead if the round-trip time is unknown or a dial may be
+	// delayed by queuing.
 	settleTrips    = 8
 	minSettleTime  = 500 * time.Millisecond
 	dialSettleTime = 2 * time.Second
-	// responseTrips covers the handshakes of TCP and TLS, and the request.
+	// responseTrips is the number of round trips needed for the TCP handshake, the TLS handshake and the request.
 	responseTrips = 3
 )
 
@@ -41,8 +44,9 @@ func (s Sample) times(factor float64) Sample {
 	return Sample{Bytes: s.Bytes * factor, Queued: s.Queued * factor, Losses: s.Losses * factor}
 }
 
-// Nearest holds, for each local IP address, the shortest round-trip time among the hosts that recently showed queuing
-// delay. Hosts that never do, such as a LAN server, are ignored because they are not behind the congested link.
+// Nearest maps each local IP address to the shortest round-trip time among the hosts that recently showed queuing
+// delay. Hosts without queuing delay, such as a server on the LAN, are ignored because they are not behind the
+// congested link.
 type Nearest map[string]sighting
 
 type sighting struct {
@@ -50,7 +54,8 @@ type sighting struct {
 	seen time.Time
 }
 
-// record records queuing delay for a host whose minimum round-trip time is rtt.
+// record notes that a host reached from localIP shows queuing delay. Its minimum round-trip time, rtt, is stored if it
+// is the shortest seen.
 func (n Nearest) record(localIP string, rtt time.Duration, now time.Time) {
 	maps.DeleteFunc(n, func(_ string, s sighting) bool { return now.Sub(s.seen) > nearestMemory })
 	if s, ok := n[localIP]; !ok {
@@ -99,7 +104,8 @@ func (p *Path) EndDial(socket Socket) {
 	p.sockets = append(p.sockets, &trackedSocket{Socket: socket, localIP: localIP})
 }
 
-// Sample reads the statistics of all connections. All paths of the machine share nearest.
+// Sample reads the statistics of all connections to the host. The same nearest map must be passed for every Path on
+// this machine.
 func (p *Path) Sample(nearest Nearest, now time.Time) (sample Sample) {
 	var longest time.Duration
 	p.sockets = slices.DeleteFunc(p.sockets, func(s *trackedSocket) (closed bool) {

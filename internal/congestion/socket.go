@@ -10,8 +10,8 @@ import (
 type Stats struct {
 	// Bytes counts the data delivered in both directions.
 	Bytes uint64
-	// Sent counts the data delivered to the peer. It includes the SYN, so 0 means that the kernel keeps no count, as in
-	// some sandboxes.
+	// Sent is the number of bytes delivered to the peer. The count includes the SYN, so 0 means that the kernel does
+	// not track it, as in some sandboxes.
 	Sent uint64
 	// Losses grows when a packet is retransmitted or arrives out of order. Its unit depends on the system.
 	Losses uint64
@@ -26,8 +26,8 @@ type Socket interface {
 	Stats() (Stats, error)
 }
 
-// SocketOf returns conn as a Socket, or nil if conn is nil or has no statistics. A wrapped connection needs the method
-// NetConn, like a TLS connection.
+// SocketOf returns conn as a Socket, or nil if conn is nil or provides no statistics. A wrapped connection must have a
+// NetConn method, as tls.Conn does.
 func SocketOf(conn net.Conn) Socket {
 	switch conn := conn.(type) {
 	case Socket:

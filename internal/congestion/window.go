@@ -10,24 +10,28 @@ const (
 	initialHeadroom = 6
 	// bytesPerRequest is the throughput, in bytes per second, needed for each concurrent request on a congested link.
 	bytesPerRequest = 64 << 10
-	// completionWeight is the number of concurrent requests allowed per completed request per second.
+	// completionWeight is how many additional concurrent requests are allowed for each request that completes per
+	// second.
 	completionWeight = 0.25
-	// completionGrowth is the headroom added per completed request. It grows a window to 256 in two rounds.
+	// completionGrowth is how much the concurrency limit grows with each completed request. At this rate it reaches 256
+	// after two rounds of requests.
 	completionGrowth = 5
-	// settledGrowth is the headroom that a settled request adds in each [Path.SettleTime].
+	// settledGrowth is how much the concurrency limit grows per [Path.SettleTime] for each request that has been
+	// running at least that long.
 	settledGrowth = 2
 
-	// A link is congested above these shares of its recent traffic.
+	// A link is considered congested if the fraction of its recent traffic that was queued or lost exceeds these
+	// thresholds.
 	maxQueuedShare = 0.25
 	maxLossShare   = 0.06
 	packetSize     = 1400
 
-	// These are the time constants of exponential decay.
+	// Time constants for the exponential decay of the window's state.
 	throughputDecay = time.Second
 	trafficDecay    = 3 * time.Second
 	headroomDecay   = 500 * time.Millisecond
-	// After congestion, growth returns to full speed over recoveryFactor times the congestion's duration, up to
-	// maxRecovery. A few random losses therefore cost little.
+	// After congestion, the window's growth rate recovers over a period recoveryFactor times as long as the congestion
+	// lasted, up to maxRecovery. A few random losses therefore have little effect.
 	recoveryFactor = 10
 	maxRecovery    = 15 * time.Second
 	// maxSampleGap caps the elapsed time attributed to one sample, because samples are infrequent while no request is
@@ -39,7 +43,8 @@ const (
 
 // Window is a limit on concurrent requests. It is not safe for concurrent use.
 type Window struct {
-	// earned is the part of the window that is derived from recent throughput and completions.
+	// earned is the part of the concurrency limit that is based on recent throughput and completed requests. headroom
+	// is the additional allowance for growth.
 	earned, headroom float64
 	recent           Sample
 	// strain is how close the link is to congestion, from 0 to 1. It slows growth.
@@ -49,17 +54,19 @@ type Window struct {
 	recovery           time.Duration
 }
 
-// Load describes the requests that a window limits.
+// Load describes the requests that are currently subject to a [Window].
 type Load struct {
 	// Requests counts the requests in progress.
 	Requests int
-	// Settled is the sum of 1/[Path.SettleTime], in seconds, over the requests that are older than that time.
+	// Settled determines how fast the window grows. Each request that has been running long enough to show its effect
+	// on the link, that is, for [Path.SettleTime], adds the reciprocal of that time in seconds.
 	Settled float64
-	// Elsewhere is set if any congestion in the sample is on a link that this window does not cover.
+	// Elsewhere is set if any congestion in the sample is believed to be on another part of the network, so that it
+	// should not shrink this window.
 	Elsewhere bool
 }
 
-// NewWindow returns the window for a link of unknown speed.
+// NewWindow returns the initial Window for a link of unknown speed.
 func NewWindow(now time.Time) Window { return Window{headroom: initialHeadroom, updated: now} }
 
 // Size returns how many requests may be in progress.
@@ -104,7 +111,8 @@ func (w *Window) Update(now time.Time, sample Sample, load Load) {
 	w.grow(settledGrowth*load.Settled*elapsed.Seconds(), load.Requests)
 }
 
-// grow adds headroom, unless most of the window is unused and therefore untested.
+// grow raises the concurrency limit, unless at least half of it is unused, in which case there is no evidence that the
+// link can carry more.
 func (w *Window) grow(headroom float64, requests int) {
 	if 2*requests <= w.Size() {
 		return
@@ -116,7 +124,8 @@ func (w *Window) grow(headroom float64, requests int) {
 	w.headroom += headroom * (1 - w.strain)
 }
 
-// severity returns a non-empty sample's queuing or loss, whichever is worse, relative to the congestion threshold.
+// severity returns the ratio of the sample's queuing or packet loss, whichever is worse, to its congestion threshold.
+// The sample must not be empty.
 func (s Sample) severity() float64 {
 	const chanceLosses = 1
 	queuedShare := s.Queued / s.Bytes

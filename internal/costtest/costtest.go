@@ -9,7 +9,7 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// Allocations are a number of heap objects and their total size.
+// Allocations holds a count of heap allocations and their total size.
 type Allocations struct{ Count, Bytes int64 }
 
 // Allocated returns the allocations since the start of the process.
@@ -19,13 +19,13 @@ func Allocated() Allocations {
 	return Allocations{Count: int64(stats.Mallocs), Bytes: int64(stats.TotalAlloc)}
 }
 
-// Since returns the difference between a and earlier allocations.
+// Since returns the allocations made between an earlier snapshot and a.
 func (a Allocations) Since(earlier Allocations) Allocations {
 	return Allocations{Count: a.Count - earlier.Count, Bytes: a.Bytes - earlier.Bytes}
 }
 
-// Check fails the test if a, divided among the files, exceeds most. It does nothing under the race
-// detector, which allocates more.
+// Check fails the test if the average allocations per file exceed most. It does nothing under the race detector, which
+// causes extra allocations.
 func (a Allocations) Check(t *testing.T, files int64, most Allocations) {
 	t.Helper()
 	if speedtest.Race {

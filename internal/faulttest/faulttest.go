@@ -18,23 +18,24 @@ import (
 	"testing"
 )
 
-// Counter counts the hits of a test's faults. It is safe for concurrent use. A nil Counter does nothing.
+// Counter counts how often each fault injected by a test is triggered. It is safe for concurrent use. The methods of a
+// nil Counter do nothing.
 type Counter struct {
-	// expected has the description of each fault. It has the same keys as hits.
+	// expected holds a description of each registered fault. It has the same keys as hits.
 	expected map[string]string
 	hits     map[string]int
-	// shared means that subtests use this counter too.
+	// shared reports whether subtests also use this counter.
 	shared      bool
 	allowMisses bool
 }
 
 var (
 	mu sync.Mutex // guards counters and their fields
-	// counters has the counters of the running tests by name.
+	// counters maps the name of each running test to its counter.
 	counters = map[string]*Counter{}
 )
 
-// For returns the counter of a test, which is checked when the test ends. It returns nil if t is nil.
+// For returns the fault counter for t, which is checked when the test ends. It returns nil if t is nil.
 func For(t testing.TB) *Counter {
 	if t == nil {
 		return nil
@@ -52,7 +53,7 @@ func For(t testing.TB) *Counter {
 	return c
 }
 
-// lineage yields the name of a test, and then those of its parents.
+// lineage yields the name of a test followed by the names of its parent tests.
 func lineage(t testing.TB) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		name := t.Name()
@@ -76,10 +77,12 @@ func (c *Counter) check(t testing.TB) {
 	}
 }
 
-// Expect registers a fault, which is a description or a hook. It ignores a nil hook.
+// Expect registers a fault that the test must trigger. The fault is either a string that describes it or a hook
+// function. A nil hook is ignored.
 func (c *Counter) Expect(fault any) { c.Count(fault, false) }
 
-// Count registers a fault like [Counter.Expect], and counts a hit unless outcome is the zero value of its type.
+// Count is like [Counter.Expect], but also records that the fault was triggered if outcome is not the zero value of its
+// type.
 func (c *Counter) Count(fault, outcome any) {
 	if c == nil || reflect.ValueOf(fault).IsZero() {
 		return
@@ -104,7 +107,7 @@ func (c *Counter) Count(fault, outcome any) {
 	}
 }
 
-// ExpectField is like [Counter.Expect] for a hook that the test may assign to a field at any time.
+// ExpectField is like [Counter.Expect], but for a hook stored in a field that the test may set at any time.
 func ExpectField[F any](t testing.TB, hook *F) *Counter {
 	c := For(t)
 	if c != nil {
@@ -113,8 +116,8 @@ func ExpectField[F any](t testing.TB, hook *F) *Counter {
 	return c
 }
 
-// Hit counts a hit for the hook that calls it. It is for hooks that act themselves instead of returning a fault, for
-// example by blocking, changing a file or recording the call.
+// Hit records that the calling hook was triggered. Use it in hooks that have a side effect instead of returning a
+// fault, such as blocking, changing a file or recording the call.
 func Hit(t testing.TB) {
 	For(t) // the hook may not be registered yet
 	var callers [16]uintptr
@@ -132,15 +135,16 @@ func Hit(t testing.TB) {
 	}
 }
 
-// Optional returns a fault, and exempts it from the check. It is for a hook that only watches, or that a fixture installs
-// for many tests.
+// Optional returns fault unchanged and exempts it from the requirement to be triggered. Use it for a hook that only
+// observes calls, or that a fixture installs for many tests.
 func Optional[F any](t testing.TB, fault F) F {
 	For(t).Count(fault, true)
 	return fault
 }
 
-// Total requires each fault to be hit in at least one of the subtests or synctest bubbles of t, instead of in all of
-// them. It is for random cases and sweeps. Nothing is checked if -run or -skip selects subtests.
+// Total requires each fault to be triggered in at least one of t's subtests or synctest bubbles, rather than in every
+// one. It is intended for randomized tests and parameter sweeps. The check is skipped if -run or -skip selects
+// subtests.
 func Total(t testing.TB) {
 	c := For(t)
 	mu.Lock()
@@ -153,8 +157,8 @@ func Total(t testing.TB) {
 	}
 }
 
-// AllowMisses turns the check off for t and its subtests. It is for tests that show that a fault is avoided, and for
-// random tests that check their own totals.
+// AllowMisses lets t and its subtests pass even if a fault is never triggered. It is intended for tests that verify
+// that a fault is avoided, and for randomized tests that check their own totals.
 func AllowMisses(t testing.TB) {
 	c := For(t)
 	mu.Lock()

@@ -2,8 +2,8 @@ package hostgate
 
 import "slices"
 
-// HostIsAwaited reports whether any request to p's host is waiting for the server. Queued requests do not count, nor do
-// those whose body is not being read. It may be called after p's own request has finished.
+// HostIsAwaited reports whether any request to p's host is currently waiting for data from the server. Queued requests
+// and those whose response body is not being read do not count. It may be called after p's own request has finished.
 func (p *Pass) HostIsAwaited() bool {
 	if p == nil {
 		return false

@@ -20,7 +20,7 @@ const (
 	sides
 )
 
-// Call describes one call of a backend, which may send any number of requests.
+// Call describes a single call to a backend, which may send any number of requests.
 type Call struct {
 	// Host is the default for requests that leave [Request.Host] empty.
 	Host  hostlimit.Key
@@ -42,8 +42,8 @@ type call struct {
 	works []work
 	// latest is the most recently admitted request.
 	latest atomic.Pointer[Pass]
-	// outer is the enclosing call, or nil. For example, an upload opens its source while it already holds a connection
-	// to its destination.
+	// outer is the enclosing call, or nil. Calls are nested when, for example, an upload opens its source while holding
+	// a connection to its destination.
 	outer *call
 	// innerWaiting counts the queued requests of nested calls. innerSince is when the last of them was queued.
 	innerWaiting int
@@ -56,7 +56,8 @@ type work struct {
 	limits          hostlimit.Limits
 }
 
-// keyAt returns the gate key for w at a host. If w is zero, it returns host.
+// keyAt returns the key of the gate that enforces the job's own limits at host. If w is zero, there are no such limits,
+// and it returns host itself.
 func (w work) keyAt(host hostlimit.Key) hostlimit.Key {
 	if w == (work{}) {
 		return host
@@ -75,8 +76,9 @@ func (gs *Gates) Context(ctx context.Context, c Call) context.Context {
 	return context.WithValue(ctx, callKey{}, &call{Call: c, gates: gs, outer: outer})
 }
 
-// WithLimits adds limits to a context from [Gates.Context] that has sent no request yet. At each host, the calls
-// of a namespace that have the same name and limits share them.
+// WithLimits adds job-specific limits to a context returned by [Gates.Context]. The context must not have been used for
+// a request yet. The limits apply per host, and are shared by all calls in a namespace that pass the same name and
+// limits.
 func WithLimits(ctx context.Context, name string, limits hostlimit.Limits) context.Context {
 	c := callOf(ctx)
 	if c == nil || limits == (hostlimit.Limits{}) {
@@ -94,7 +96,7 @@ func callOf(ctx context.Context) *call {
 
 func (c *call) usedGate(g *gate) bool { return c.latest.Load().gate == g }
 
-// Latest returns the pass of the last request sent by ctx's call, or nil.
+// Latest returns the [Pass] of the most recent request sent by the call in ctx, or nil if there is none.
 func Latest(ctx context.Context) *Pass {
 	if c := callOf(ctx); c != nil {
 		return c.latest.Load()
@@ -112,7 +114,7 @@ func Nested(ctx context.Context) context.Context {
 	return context.WithValue(ctx, callKey{}, &call{Call: c.Call, gates: c.gates, outer: c, works: c.works})
 }
 
-// Continue returns a copy of ctx whose requests belong to the call of an earlier context.
+// Continue returns a copy of ctx whose requests are attributed to the same [Call] as those of an earlier context.
 func Continue(ctx, earlier context.Context) context.Context {
 	return context.WithValue(ctx, callKey{}, callOf(earlier))
 }

@@ -17,19 +17,19 @@ type Class int
 const (
 	// Ordinary requests wait in queue order.
 	Ordinary Class = iota
-	// Ahead requests are optional, such as prefetching a folder for a listing. While one is running and its login has
-	// [Request.Accepted] connections, further ones wait. Requests of other classes then wait briefly to reuse a
-	// connection instead of opening another.
+	// Ahead requests are optional work, such as prefetching a folder for a listing. They must not cause the server to
+	// see more than [Request.Accepted] connections for a login. At that number, further Ahead requests wait, and other
+	// requests wait briefly for the connection of a running Ahead request before opening their own.
 	Ahead
 	// Extra requests only speed up a transfer that already has a connection, for example by fetching another range.
-	// They fail immediately instead of waiting if their login is paused, if a stated or learned limit has no free
-	// connection, or if the link is congested.
+	// They fail immediately instead of waiting if requests for their login are paused, if a configured or learned
+	// connection limit has been reached, or if the network link is congested.
 	Extra
 	// Urgent requests go to the front of the queue. All limits still apply.
 	Urgent
-	// AfterCheck requests are urgent requests that remove or replace a previously checked file. Since the file may
-	// change while they wait, they may exceed any limit by one connection, and fail instead of waiting out a long
-	// pause.
+	// AfterCheck is for requests that remove or replace a file that was just checked. The longer they wait, the more
+	// likely the file is to change. They therefore go to the front of the queue, may exceed any limit by one
+	// connection, and fail instead of waiting out a long pause.
 	AfterCheck
 )
 
@@ -69,7 +69,8 @@ func classOf(ctx context.Context) Class {
 	return Ordinary
 }
 
-// declines reports whether a queued request must fail instead of waiting. It takes the lock.
+// declines reports whether p is an optional ([Extra]) request that should fail rather than wait in the queue. It
+// acquires the lock.
 func (p *Pass) declines() bool {
 	if p.class != Extra {
 		return false

@@ -10,12 +10,12 @@ import (
 
 var errEnded = errors.New("request finished without using this connection")
 
-// Conn counts a connection against the limits of the last request that used it, from the dial until it is
-// closed. The connection is idle when all its requests have left the gate, and the gate may then close it. A
-// Conn is safe for concurrent use. A nil Conn is never counted or closed.
+// Conn tracks a connection from the time it is dialed until it is closed, and counts it against the limits of the last
+// request that used it. Once all its requests have finished, the connection is idle and the gate may close it. A Conn
+// is safe for concurrent use. A nil Conn is never counted or closed.
 type Conn struct {
 	all *Gates
-	// pool is the argument of AwaitConn, or nil.
+	// pool identifies the connection pool that owns the connection, as passed to AwaitConn. It may be nil.
 	pool any
 	// socket is nil during the dial.
 	socket   io.Closer
@@ -71,7 +71,7 @@ func (p *Pass) AwaitConn(ctx context.Context, pool any) (*Conn, error) {
 	return nil, errEnded
 }
 
-// Use marks a connection as in use until the request leaves the gate. It returns false if the connection is closed.
+// Use marks a connection as in use until the request finishes. It returns false if the connection is closed.
 func (p *Pass) Use(c *Conn) bool {
 	if c == nil {
 		return true
@@ -82,8 +82,8 @@ func (p *Pass) Use(c *Conn) bool {
 	case c.closed:
 		return false
 	case p == nil || p.gate.all != c.all:
-		// These gates did not admit the request, so they are not notified when it finishes. Stop tracking the
-		// connection, or a gate could close it as idle in the middle of the request.
+		// The request was not admitted by the Gates that track this connection, so they will not be notified when it
+		// finishes. Stop tracking the connection, or it could be closed as idle in the middle of the request.
 		c.countFor(nil)
 	case p.state == admitted:
 		p.use(c)
@@ -179,8 +179,8 @@ func (l *limiter) allowedConns() int {
 	return max(l.Connections, len(l.holders))
 }
 
-// closeSurplus closes idle connections that exceed a stated limit. Under a default limit they stay open, because the
-// node's share changes often and each change would force reconnects.
+// closeSurplus closes idle connections in excess of an explicitly configured limit. Under a default limit they are left
+// open, because this node's share of that limit changes often and each change would force reconnects.
 func (l *limiter) closeSurplus() {
 	if l.Stated {
 		l.closeIdle(l.allowedConns(), nil)

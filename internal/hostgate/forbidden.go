@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// forbiddenPause is the minimum delay before retrying a request after a 403. Two delays add up to a second, so the
-// second retry comes after a per-second rate limit has reset.
+// forbiddenPause is the minimum delay before retrying a request after a 403 response. Two such delays add up to one
+// second, so a per-second rate limit will have reset by the second retry.
 const forbiddenPause = 500 * time.Millisecond
 
 var errMayBeThrottling = errors.New("status 403 may be caused by rate limiting")
@@ -35,9 +35,9 @@ type permission struct {
 
 type beforeGETKey struct{}
 
-// BeforeGET returns the context for a HEAD request whose caller falls back to GET. A 403 to such a request does not
-// indicate overload, because a URL signed for GET rejects every HEAD. If the 403 counted, the successful GET would make
-// it look like throttling. See TestForbiddenHEADIsNoLoad.
+// BeforeGET returns the context for a HEAD request that the caller retries as a GET if it fails. A 403 response to such
+// a request is not treated as a sign of overload, because a URL signed for GET rejects every HEAD. Otherwise a 403
+// followed by a successful GET would look like throttling. See TestForbiddenHEADIsNoLoad.
 func BeforeGET(ctx context.Context) context.Context {
 	return context.WithValue(ctx, beforeGETKey{}, true)
 }
@@ -53,7 +53,8 @@ func RepeatForbidden(ctx context.Context, access Access, send func() (_ *Pass, s
 	policy := retry.Policy{
 		Retries: retry.Forever, // mayRepeat sets the limit
 		Backoff: func(int) time.Duration {
-			// Use the subject's hash as jitter to spread out requests that were rejected together.
+			// Derive the jitter from a hash of the requested resource, to spread out requests that were rejected at the
+			// same time.
 			return forbiddenPause + time.Duration((last.subject()>>repeats)%uint64(forbiddenPause))
 		},
 	}
@@ -67,9 +68,9 @@ func RepeatForbidden(ctx context.Context, access Access, send func() (_ *Pass, s
 		repeats++
 		var status int
 		last, status = send()
-		// During a ban, the gate sends queued requests one at a time as probes. Requeue a rejected read instead of
-		// counting it as a failed attempt, or files would exhaust their retries during a ban that lasts only a few
-		// minutes. See TestBanGetsSingleProbes.
+		// While a host is rejecting all requests, the gate sends the queued ones one at a time to probe it. Requeue a
+		// rejected read instead of counting it as a failed attempt, or files would exhaust their retries during a ban
+		// that lasts only a few minutes. See TestBanGetsSingleProbes.
 		for last.isRefusedProbe(access, status) {
 			last, status = send()
 		}
@@ -80,8 +81,9 @@ func RepeatForbidden(ctx context.Context, access Access, send func() (_ *Pass, s
 	})
 }
 
-// confirmGranted reports whether the login has had a successful request with this kind of access. If not, it records
-// p's 403 as final. It takes the lock.
+// confirmGranted decides whether a 403 response to p may be due to throttling, which is plausible only if the login has
+// already succeeded with this kind of access. If it has not, confirmGranted records the 403 as a real denial and
+// returns false. It acquires the lock.
 func (p *Pass) confirmGranted(access Access) bool {
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
@@ -92,23 +94,24 @@ func (p *Pass) confirmGranted(access Access) bool {
 	return known.granted
 }
 
-// mayRepeat records a response's status and reports whether it is a retryable 403. repeats is the number of retries so
-// far. It takes the lock.
+// mayRepeat records a response's status and reports whether it is a 403 that should be retried. repeats is the number
+// of retries so far. It acquires the lock.
 func (p *Pass) mayRepeat(access Access, status, repeats int) bool {
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
 	known := &p.login.permissions[access]
 	switch {
 	case status < http.StatusBadRequest, status == http.StatusNotFound:
-		// A 404 also shows that the login is accepted. An upload checks for files that do not exist yet, so all its
-		// reads may get 404. If these did not count, a later throttling 403 would look like a missing permission, and
-		// the file would fail.
+		// Count a 404 as evidence that the credentials are accepted. An upload looks for files that do not exist yet,
+		// so all its reads may return 404. Without this, a later 403 caused by throttling would look like a missing
+		// permission, and the file would fail.
 		known.granted = true
 		if repeats > 0 {
 			known.Denials = hostlimit.Denials{Lifted: true}
 		}
 	case status != http.StatusForbidden, p.retryAfter > 0, p.beforeGET:
-		// The caller handles other errors. A 403 with Retry-After pauses the login as a 429 does.
+		// Other errors are left to the caller. A 403 with Retry-After is treated like a 429 and pauses all requests
+		// with the same login.
 	case repeats == 0:
 		return known.MayBeThrottling(max(p.connsAtStart, p.connsAtResponse), p.login.sent.Rate(time.Now()))
 	case repeats < known.Repeats():

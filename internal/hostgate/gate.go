@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// checkInterval is how often a gate rechecks queued requests while no connection is released, since they may become
-// eligible for an overdraft.
+// checkInterval is how often a gate rechecks its queue while no connection is released. A request that has waited long
+// enough may be allowed to exceed the connection limit.
 const checkInterval = 100 * time.Millisecond
 
 // handoverTimeout is how long a request waits for the connection of an [Ahead] request before it opens a
@@ -21,21 +21,23 @@ const handoverTimeout = 2 * time.Second
 // gate limits the requests to one host. Unless noted otherwise, its methods require the Gates lock.
 type gate struct {
 	all *Gates
-	// key identifies the gate. It equals host, except in the gate of a job with its own limits ([WithLimits]), which
-	// are stored in own. Such a gate has no queue of its own: its requests wait in the host's gate.
+	// key identifies the gate. It equals host, unless the gate enforces the limits of a single job (see [WithLimits]),
+	// in which case own holds those limits. A job's gate has no queue; its requests wait in the host's gate.
 	key, host    hostlimit.Key
 	own          hostlimit.Limits
 	defaultShare Share
 
-	// shared limits all of the gate's requests. logins holds an additional limiter per login.
+	// shared is the limiter for all of the gate's requests. logins holds an additional limiter for each set of
+	// credentials.
 	shared limiter
 	logins map[Login]*login
 	// multiplexed counts the admitted requests that share a connection.
 	multiplexed int64
 	window      hostWindow
 
-	// queue holds the waiting requests, sorted by rank for weighted fair queuing across namespaces. rank is the highest
-	// rank admitted so far. lastRank holds the highest rank assigned to each namespace.
+	// queue holds the waiting requests, sorted by rank. Ranks are the virtual times of weighted fair queuing, which
+	// shares the host among namespaces. The rank field is the highest rank admitted so far, and lastRank is the highest
+	// rank assigned in each namespace.
 	queue    []*Pass
 	rank     float64
 	lastRank map[string]float64
@@ -51,7 +53,8 @@ type login struct {
 	spacing     hostlimit.Spacing
 	pause       hostlimit.Pause
 	permissions [accesses]permission
-	// alarmed is when a response last lowered the limits or requested a pause.
+	// alarmed is the last time that the host throttled this login, with a response that either lowered the limits or
+	// asked the client to wait.
 	alarmed time.Time
 	// peak is the highest number of concurrent connections so far.
 	peak int
@@ -66,14 +69,14 @@ func (l *login) set(learner hostlimit.Learner) {
 	l.RequestRate = limits.RequestRate
 }
 
-// mayForget reports whether the login's state can be dropped: it is unused, no pending retry needs its request spacing,
-// and its last pause has long expired.
+// mayForget reports whether the login's state can be discarded. It must be kept while the login is in use, while a
+// pending retry needs the learned delay between requests, and for a while after the host last paused it.
 func (l *login) mayForget(now time.Time) bool {
 	return l.isUnused(now) && !l.spacing.AwaitsRetry(now) && now.Sub(l.pause.Until()) > hostlimit.Memory
 }
 
-// awaitsHandover reports whether p should wait for the connection of an [Ahead] request instead of opening
-// another connection.
+// awaitsHandover reports whether p should wait for a running prefetch ([Ahead]) request to finish and reuse its
+// connection, because the server may not accept another one.
 func (l *login) awaitsHandover(p *Pass, now time.Time) bool {
 	if len(l.ahead) == 0 || len(l.holders) < l.ahead[0].request.Accepted {
 		return false
@@ -103,7 +106,8 @@ func (g *gate) loginOf(name Login, now time.Time) *login {
 	return l
 }
 
-// join admits a request, or else queues it and returns a channel that is closed when its wait ends. It takes the lock.
+// join admits a request immediately if possible. Otherwise it queues the request and returns a channel that is closed
+// when the wait is over. It acquires the lock.
 func (g *gate) join(p *Pass, weight int) <-chan struct{} {
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
@@ -131,15 +135,15 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 	p.rank = max(g.rank, g.lastRank[namespace]) + 1/float64(weight)
 	g.lastRank[namespace] = p.rank
 	if last := p.call.latest.Load(); last != nil && last.gate == g && p.call.Writes && last.served && !last.keptRank {
-		// An upload checks its destination and then writes. At the back of a long queue, the write would follow the
-		// checks of all other files, and its own check would be stale. Only every other request keeps its rank, so that
-		// a long series of requests cannot starve the queue.
+		// Let a write inherit the queue position of the call's previous request. An upload checks its destination
+		// before writing, and the check would be stale if the write had to wait at the back of a long queue. A position
+		// is never inherited twice in a row, so that a long series of requests cannot starve the others.
 		p.rank = last.rank
 		p.keptRank = true
 	}
 	if outer := p.call.outer; outer != nil {
-		// The outer request holds a connection and makes no progress until this request is served. This
-		// request therefore skips the queue, before the server of the outer request times out.
+		// The enclosing request holds a connection and cannot make progress until this nested request is served. Skip
+		// the queue so that the enclosing request's server does not time out.
 		p.rank = g.rank
 		outer.innerSince = now
 	}
@@ -156,8 +160,8 @@ func (g *gate) dequeue(i int) {
 	g.queue = slices.Delete(g.queue, i, i+1)
 }
 
-// dispatch admits the eligible requests and sets the timer for the rest. It must be called after every change to the
-// queue or the holders.
+// dispatch admits the requests that may start and sets a timer for the rest. It must be called after every change to
+// the set of queued or active requests.
 func (g *gate) dispatch(now time.Time) {
 	g.all.window.sample(g.all, now)
 	g.scan(now)
@@ -165,7 +169,7 @@ func (g *gate) dispatch(now time.Time) {
 	g.all.checker.Step(g.all.recount)
 }
 
-// scan is the part of dispatch that processes this gate's queue.
+// scan processes this gate's queue on behalf of dispatch.
 func (g *gate) scan(now time.Time) {
 	next := now.Add(time.Hour)
 	for i := 0; i < len(g.queue); {
@@ -198,10 +202,10 @@ func (g *gate) due(p *Pass, now time.Time) time.Time {
 		return due
 	}
 	if p.login.waiting == 1 && len(p.login.holders) == 0 {
-		// A file may need several requests in a row, and some servers reject a request that closely follows another.
-		// Every retry then fails at the same step, which the learner attributes to a broken file, so it does not lower
-		// the rate and the file runs out of retries. After such rejections, space out the login's requests while it has
-		// only one at a time. Until then the delay is zero. See TestOneFilePassesAServerWithoutABurst.
+		// Space out requests if the login has only one at a time. Some servers reject a request that closely follows
+		// another, so a file that needs several requests in a row would fail at the same step on every retry. The
+		// adaptive limiter would mistake that for a broken file and not lower the rate, and the file would run out of
+		// retries. The delay is zero until such a rejection occurs. See TestOneFilePassesAServerWithoutABurst.
 		due = later(due, p.login.spacing.Next())
 	}
 	// Optional prefetch requests may be using all the connections that the server is assumed to accept. Opening another
@@ -222,8 +226,8 @@ func (g *gate) due(p *Pass, now time.Time) time.Time {
 	return due
 }
 
-// nextCheck returns the next multiple of checkInterval. Each dispatch resets the timer, so a delay counted
-// from now would never expire while events are frequent.
+// nextCheck returns the next time that is a multiple of checkInterval. A delay relative to now would not work, because
+// every dispatch resets the timer and frequent events would keep it from ever firing.
 func nextCheck(now time.Time) time.Time {
 	return now.Add(checkInterval - time.Duration(now.Nanosecond())%checkInterval)
 }
@@ -265,16 +269,16 @@ func (g *gate) setTimer(d time.Duration) {
 	}
 }
 
-// onTimer admits the requests that have become due. It takes the lock.
+// onTimer admits the queued requests whose wait is over. It acquires the lock.
 func (g *gate) onTimer() {
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
 	now := time.Now()
 	for _, p := range g.queue {
 		if l := p.login; !l.hasCapacity(p) && now.Sub(l.changed) >= checkInterval {
-			// A login starts with few connections and gains more as requests complete. If the first requests take
-			// minutes, the others would wait that long although the server rejected nothing. Report them as stuck, so
-			// that the learner can raise the limit. See "healthy, with long requests" in TestLearning.
+			// The adaptive connection limit starts low and grows as requests complete. If the first requests take
+			// minutes, the others would wait that long even though the server has rejected nothing. Report them as
+			// stuck so that the limit is raised. See "healthy, with long requests" in TestLearning.
 			l.changed = now
 			g.learn(l, hostlimit.Event{Outcome: hostlimit.Stuck, Now: now})
 		}
@@ -288,8 +292,8 @@ func (g *gate) learn(l *login, e hostlimit.Event) {
 	refused := e.Outcome == hostlimit.TooManyRequests || e.Outcome == hostlimit.Unavailable
 	brokenFile := refused && !l.pause.IsBan() && !l.learner.MayBeginBan(e)
 	l.set(hostlimit.Learn(l.learner, e))
-	// A bucket responds with 503 when one prefix gets too many requests. Without Retry-After, this does not count
-	// toward a ban, which would also block all other prefixes.
+	// A bucket responds with 503 when a single prefix gets too many requests. Unless the response has Retry-After, do
+	// not treat it as a sign that the client is banned, since that would block requests for all other prefixes too.
 	busyPrefix := g.host.IsBucket() && e.Outcome == hostlimit.Unavailable
 	if e.RetryAfter > 0 || (!busyPrefix && !brokenFile) {
 		l.pause.Observe(e)

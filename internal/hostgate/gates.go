@@ -18,16 +18,16 @@ const sweepInterval = 10 * time.Second
 
 // Share is the part of a host's limits that this node may use.
 type Share struct {
-	// Connections is how many requests may be in progress. With 0, all requests wait.
+	// Connections is the maximum number of concurrent requests. If it is 0, all requests wait.
 	Connections int
-	// RequestRate is per second, or 0 for no limit. Requests are evenly spaced.
+	// RequestRate is the maximum number of requests per second, or 0 for no limit. Requests are evenly spaced.
 	RequestRate float64
 	// Stated is set if Connections was configured explicitly and is not a default. The gate enforces such a limit more
 	// strictly.
 	Stated bool
 }
 
-// Login identifies the credentials that a host may apply its limits to. It contains no secrets.
+// Login identifies a set of credentials, since a host may limit each user separately. It contains no secrets.
 type Login struct{ Namespace, Account string }
 
 // Gates holds a node's gates, one per host. It is safe for concurrent use, and its methods do not block.
@@ -61,7 +61,8 @@ func New() *Gates {
 // A DefaultFunc returns the default share for a host, given the Host and Own fields of its [Usage].
 type DefaultFunc = func(host hostlimit.Key, own hostlimit.Limits) Share
 
-// wholeDefault returns the share of a standalone node with default settings.
+// wholeDefault returns the limits for a host on a standalone node with default settings. Such a node does not have to
+// share them with other nodes.
 func wholeDefault(host hostlimit.Key, own hostlimit.Limits) Share {
 	if own != (hostlimit.Limits{}) {
 		connections := cmp.Or(own.Connections, hostlimit.MaxConnections)
@@ -89,8 +90,8 @@ func (gs *Gates) SetDefault(share DefaultFunc) {
 	}
 }
 
-// SetShare sets this node's share of a host. Requests in progress continue. Idle connections beyond a stated
-// share are closed when it returns.
+// SetShare sets the part of a host's limits that this node may use. Requests in progress are not affected. If the limit
+// is explicitly configured, any idle connections beyond it are closed before SetShare returns.
 func (gs *Gates) SetShare(host hostlimit.Key, s Share) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -110,16 +111,17 @@ func (gs *Gates) ClearShare(host hostlimit.Key) {
 	}
 }
 
-// SetWeights sets the proportions in which the waiting requests of namespaces are admitted. The function is
-// called for each request, without a lock.
+// SetWeights sets the function that returns each namespace's relative weight when queued requests are admitted. The
+// function is called for each request, without the lock held.
 func (gs *Gates) SetWeights(weight func(namespace string) int) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
 	gs.weight = weight
 }
 
-// Warn applies throttling information that another node reported for a login: its learned limits and the pause that the
-// host requested. It does nothing if this node does not use the host.
+// Warn informs this node that a host is throttling a login on another node, so that this node slows down too. learned
+// holds the limits that the other node adopted, and pause is how long the host asked it to wait. Warn does nothing if
+// this node does not use the host.
 func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits, pause time.Duration) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -129,11 +131,12 @@ func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits, 
 	}
 }
 
-// Wanted returns a channel that is signaled when the node's shares may need updating: when a host is first used, when
-// requests start to queue, or when a response lowers limits or requests a pause.
+// Wanted returns a channel that is signaled when this node's share of a host's limits may need to be updated. That
+// happens when a host is first used, when requests start to queue, and when a response lowers the limits or requests a
+// pause.
 func (gs *Gates) Wanted() <-chan struct{} { return gs.wanted }
 
-// InUse returns the number of connections that requests are using, to all hosts.
+// InUse returns the total number of connections in use by requests, across all hosts.
 func (gs *Gates) InUse() int64 { return gs.inUse.Load() }
 
 func (gs *Gates) notify() {
@@ -143,7 +146,7 @@ func (gs *Gates) notify() {
 	}
 }
 
-// weightOf returns the weight of a namespace, which is at least 1. It takes the lock.
+// weightOf returns a namespace's scheduling weight, which is at least 1. It acquires the lock.
 func (gs *Gates) weightOf(namespace string) int {
 	gs.mu.Lock()
 	weight := gs.weight

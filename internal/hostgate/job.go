@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// jobGap is how far apart two jobs must have been created to count as separate commands.
+// jobGap is the minimum difference in creation time for two jobs to be treated as coming from separate commands.
 const jobGap = 5 * time.Second
 
-// Job tells the congestion windows which job a request belongs to. The zero value is an old job with default priority.
-// It is safe for concurrent use.
+// Job identifies the job that a request belongs to, so that congestion control can treat jobs fairly. The zero value
+// represents a job with default priority that was created long ago. It is safe for concurrent use.
 type Job struct{ origin atomic.Pointer[origin] }
 
 type origin struct {
@@ -37,9 +37,10 @@ func originOf(ctx context.Context) origin {
 	return origin{}
 }
 
-// mayOvertake reports whether a request may exceed the windows because other commands hold all slots at its host.
-// Lower-priority competitors are ignored. The others must have run for a time that doubles with each request already
-// admitted this way, so that a stream of new jobs cannot defeat the windows.
+// mayOvertake reports whether a request may exceed the congestion windows so that its job is not starved by jobs from
+// other commands. Running requests with lower priority never hold it back. Other running requests hold it back until
+// they have run for a minimum time. That time doubles with each request already admitted this way, so that a stream of
+// new jobs cannot defeat congestion control.
 func (w *nodeWindow) mayOvertake(p *Pass, now time.Time) bool {
 	youngest := time.Duration(math.MaxInt64)
 	for _, other := range p.gate.window.holders {

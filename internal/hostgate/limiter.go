@@ -19,20 +19,20 @@ const (
 // limiter enforces a connection limit and a request rate for one host, login or job.
 type limiter struct {
 	Share
-	// holders are the admitted requests that count as a connection, oldest first. bySide counts them for each
-	// Side, and waiting counts the queued requests.
+	// holders are the admitted requests that count against the connection limit, oldest first. bySide counts them by
+	// [Side]. waiting is the number of queued requests.
 	holders []*Pass
 	bySide  [sides]int
 	waiting int
-	// conns are the connections that are open or being opened, including idle ones. dials wakes the callers
-	// of AwaitConn, and is nil if none waits.
+	// conns holds the connections that are open or being opened, including idle ones. dials is used to wake goroutines
+	// blocked in AwaitConn, and is nil if there are none.
 	conns []*Conn
 	dials chan struct{}
-	// copiesWithin is set if the last request belonged to a copy within the host.
+	// copiesWithin is set if the last request was part of a copy whose source and destination are both on this host.
 	copiesWithin bool
 	// lastTurn is the start of the current rate interval. used is when a request was last admitted or released.
 	lastTurn, used time.Time
-	// changed is when holders last changed.
+	// changed is the last time a request was added to or removed from holders.
 	changed time.Time
 
 	requests int64
@@ -47,8 +47,8 @@ func (l *limiter) nextTurn() time.Time {
 	return l.lastTurn.Add(time.Duration(rateMargin * float64(time.Second) / l.RequestRate))
 }
 
-// counts reports whether a request counts as a connection. A request that shares its connection with others
-// counts only against a stated limit.
+// counts reports whether a request counts against the connection limit. A multiplexed request counts only if the limit
+// was explicitly configured.
 func (l *limiter) counts(p *Pass) bool { return l.Stated || !p.request.Multiplexed }
 
 // hasCapacity reports whether a connection is free for a request.

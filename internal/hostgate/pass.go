@@ -19,7 +19,8 @@ type Request struct {
 	// Subject identifies the requested resource, such as a path. The gate uses it to distinguish one broken file that
 	// is rejected repeatedly from a host that rejects many files.
 	Subject string
-	// Multiplexed is set if the request shares a connection. It then counts only against stated limits.
+	// Multiplexed is set if the request shares a connection with others. It then counts only against explicitly
+	// configured limits.
 	Multiplexed bool
 	// Accepted is the number of connections that the server is assumed to accept. Only [Ahead] requests need it.
 	Accepted int
@@ -40,14 +41,14 @@ type Pass struct {
 
 	state state
 	class Class
-	// continues is set if the request takes over the connection of a parked one.
+	// continues is set if the request takes over the connection of a request suspended with [Pass.Park].
 	continues bool
 	// check is nil unless the request is a write under [WithCheckedWrites].
 	check *check
 	// beforeGET and isLookup are set if the context comes from [BeforeGET] or [ForLookup].
 	beforeGET, isLookup bool
-	// usesLink is set while the request counts against the congestion windows. skipped is set if it was exempt from
-	// waiting for them.
+	// usesLink is set while the request counts against the congestion windows. skipped is set if it was allowed to
+	// start without waiting for room in them.
 	usesLink, skipped bool
 	loan              loan
 	origin            origin
@@ -55,9 +56,11 @@ type Pass struct {
 	// the call's previous request.
 	rank     float64
 	keptRank bool
-	// isProbe is set if the request was sent during a ban, to test whether the ban is over.
+	// isProbe is set if the request was sent while the host was rejecting all requests, to test whether it accepts them
+	// again.
 	isProbe bool
-	// answered is when the response arrived, or zero. served and retryAfter describe the response.
+	// answered is the time at which the response arrived, or zero if it has not yet. served and retryAfter describe
+	// that response.
 	answered   time.Time
 	served     bool
 	retryAfter time.Duration
@@ -69,8 +72,8 @@ type Pass struct {
 	// connsAtStart and connsAtResponse count the login's active connections, including this request's, at admission and
 	// at response time.
 	connsAtStart, connsAtResponse int
-	// unreadSince is when the last body read returned, as an offset from began. It is awaitsServer before the response
-	// and during a read.
+	// unreadSince records how long the response body has gone unread, for deadlock detection. It is the time at which
+	// the last read returned, as an offset from began, or awaitsServer while waiting for the response or during a read.
 	unreadSince atomic.Int64
 }
 
@@ -114,7 +117,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		p.limiters = append(p.limiters, &c.gates.gateFor(g.host, w).shared)
 	}
 	ready := g.join(p, c.gates.weightOf(c.Login.Namespace))
-	// Release the parked request only after this one is at the front of the queue, so that no other request takes its
+	// Release the suspended request only after p is at the front of the queue, so that no other request can take its
 	// connection.
 	parked.Leave()
 	if ready == nil {
@@ -139,12 +142,12 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	return p, nil
 }
 
-// await blocks until the request is admitted or rejected, or ctx is done. If the request directly follows a check and
-// had a long wait, await repeats the check.
+// await blocks until the request is admitted or rejected, or ctx is done. If the request depends on a preceding check
+// of its file and was queued for a long time, await repeats the check.
 func (p *Pass) await(ctx context.Context, followsCheck bool) error {
-	// A request with a timeout of seconds can be queued for minutes by a low rate limit or a Retry-After. Suspend the
-	// timers of all enclosing contexts, or it would time out and use up a retry without being sent. See
-	// TestWaitingIsNoTimeout.
+	// A low rate limit or a Retry-After header can keep a request queued for minutes, far longer than its timeout.
+	// Suspend the timers of all enclosing contexts, or the request would time out and use up a retry without being
+	// sent. See TestWaitingIsNoTimeout.
 	for t := timerOf(ctx); t != nil; t = t.outer {
 		t.suspend()
 		defer t.resume()
@@ -220,13 +223,13 @@ func (p *Pass) report(e hostlimit.Event) {
 	e.Now = time.Now()
 	e.InUse = len(p.login.holders)
 	p.connsAtResponse = e.InUse
-	// The larger of the two counts is the load that the server saw. After a "too many connections" error, however, the
-	// count becomes the new limit, and the initial count may be too high because it includes requests that were later
-	// rejected.
+	// Report the load that the server saw, which is the larger of the connection counts at admission and at response
+	// time. For a "too many connections" error, use only the latter. The count then becomes the new limit, and the
+	// count at admission may include requests that were later rejected.
 	if e.Outcome != hostlimit.TooManyConnections {
 		e.InUse = max(e.InUse, p.connsAtStart)
 	}
-	// Buckets allow bursts, so requests for a single file need no spacing.
+	// Buckets allow bursts of requests, so there is no need for a delay between the requests for a single file.
 	if !g.host.IsBucket() {
 		p.login.spacing = p.login.spacing.After(e)
 	}
@@ -244,10 +247,10 @@ func (p *Pass) Park() {
 	p.gate.all.mu.Lock()
 	stated := slices.ContainsFunc(p.limiters, func(l *limiter) bool { return l.Stated })
 	p.gate.all.mu.Unlock()
-	// An SFTP file stays open between ranges, so its connection remains in use. Releasing the slot would let the next
-	// queued request exceed the user's connection limit, so keep it under a stated limit
-	// (TestParkedRequestPassesItsPlaceOn). Also keep a slot granted beyond a congestion window, which would otherwise
-	// go to one file after another while all of them continue.
+	// An SFTP file stays open between ranges, so its connection remains in use. Release its slot anyway, except in two
+	// cases. If the user configured a connection limit, the next queued request would exceed it
+	// (TestParkedRequestPassesItsPlaceOn). If the slot is an extra one beyond a congestion window, it would be granted
+	// to one file after another, and all of them would keep running.
 	if !stated && p.loan == (loan{}) {
 		p.Leave()
 	}

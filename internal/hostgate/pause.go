@@ -11,11 +11,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// longBan is how long a ban must last before the gate prefers files that were never rejected as probes. A low rate
-// limit also causes runs of rejections, but shorter ones.
+// longBan is how long a host must have been rejecting all requests before the gate prefers files that were never
+// rejected for testing whether the host has recovered. Shorter runs of rejections can also be caused by a low rate
+// limit.
 const longBan = 5 * time.Second
 
-// pausedUntil returns the earliest time at which the login's pause allows the request to start.
+// pausedUntil returns the earliest time at which the request may start if requests for its login are paused.
 func (p *Pass) pausedUntil() time.Time {
 	l := p.login
 	if l.pause.Lasted >= longBan && l.learner.WasRefused(p.subject()) {
@@ -27,8 +28,8 @@ func (p *Pass) pausedUntil() time.Time {
 	return l.pause.Until()
 }
 
-// waitsForBan reports whether the login's ban is still short enough for the request to wait it out; see
-// [Call.MaxBanWait].
+// waitsForBan reports whether the request should keep waiting for the host to lift its ban on the login, because the
+// ban has not yet exceeded [Call.MaxBanWait].
 func (p *Pass) waitsForBan() bool {
 	return p.login.pause.Lasted < cmp.Or(p.call.MaxBanWait, hostlimit.MaxBanWait(request.DefaultRetries))
 }
@@ -44,9 +45,9 @@ func (p *Pass) pauseError(now time.Time) error {
 	// See TestFirstNamedTimeHoldsItsLogin.
 	staleCheck := (p.class == AfterCheck || p.check != nil) && pause.Until().Sub(p.arrived) > maxCheckAge
 	named := max(pause.Named().Sub(now), 0)
-	// Other requests always wait for a Retry-After time, but only up to a limit for a ban. Probes to a host that never
-	// recovers are up to 90s apart. Without the limit, every attempt would wait for its own probe, and a job with
-	// hundreds of files would take many hours to fail. See TestEndlessBanEndsJobsAfterRetryFor.
+	// Other requests always wait until a Retry-After time, but wait only a limited time for a ban to end. A host that
+	// never recovers is probed as rarely as every 90s. Without the limit, every attempt would wait for its own probe,
+	// and a job with hundreds of files would take many hours to fail. See TestEndlessBanEndsJobsAfterRetryFor.
 	if !staleCheck && (named > 0 || p.waitsForBan()) {
 		return nil
 	}
@@ -62,8 +63,9 @@ func (p *Pass) pauseError(now time.Time) error {
 	}
 }
 
-// isRefusedProbe reports whether the request is a read that was rejected as a probe and may keep waiting for the ban to
-// end. It takes the lock.
+// isRefusedProbe reports whether a rejected read should be queued again instead of failing. That is the case if it was
+// sent only to test whether the host has lifted its ban, and it may still wait for the ban to end. It acquires the
+// lock.
 func (p *Pass) isRefusedProbe(access Access, status int) bool {
 	if p == nil || !p.isProbe || access != Reading {
 		return false

@@ -12,7 +12,8 @@ import (
 // invariants. The caller must hold the lock.
 func (gs *Gates) recount() (items int, err error) {
 	waiting := map[*limiter]int{}
-	// A non-multiplexed request is a holder in all its limiters, so it is enough to visit the host's holders.
+	// A non-multiplexed request is counted by every limiter that applies to it, so it is enough to visit the requests
+	// in the host's limiter.
 	exclusive := map[*limiter]int{}
 	var inUse int64
 	for _, g := range gs.gates {

@@ -35,15 +35,15 @@ func outcomeOf(host hostlimit.Key, status int, retryAfter time.Duration) hostlim
 	case status == http.StatusServiceUnavailable:
 		return hostlimit.Unavailable
 	case status == http.StatusForbidden && !host.IsBucket():
-		// A bucket returns 403 for missing objects if the login lacks list permission, so its 403 does not indicate
-		// throttling.
+		// A bucket returns 403 for a missing object if the credentials lack list permission, so a 403 from a bucket
+		// does not indicate throttling.
 		return hostlimit.Forbidden
 	}
 	return hostlimit.Served
 }
 
-// Watch wraps a body to track how long it has gone unread. The body's reader may itself be queued at a gate, and the
-// gate uses this time to detect the deadlock.
+// Watch wraps a response body to track how long it has gone unread. The gate uses this to detect a deadlock in which
+// the code that should read the body is itself waiting at a gate.
 func (p *Pass) Watch(body io.ReadCloser) io.ReadCloser {
 	if p == nil {
 		return body

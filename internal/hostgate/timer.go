@@ -8,7 +8,7 @@ import (
 	"godwit/internal/panics"
 )
 
-// Timer is like [time.Timer], but its clock stops while a request of its context waits at a gate.
+// Timer is like [time.Timer], but is suspended while a request made with its context is queued at a gate.
 type Timer struct {
 	// outer is the timer of the parent context, or nil.
 	outer *Timer

@@ -11,8 +11,9 @@ import (
 
 // Usage is the state of one gate.
 type Usage struct {
-	// For a host's gate, Own is zero. For a job's gate, Own holds the limits from [WithLimits], and Host is the host
-	// followed by a space and a name that is the same on all nodes. A job's gate reports no logins or rejections.
+	// Host and Own identify the gate. For a host's gate, Own is zero. A job with its own limits (see [WithLimits]) has
+	// a separate gate, for which Own holds those limits and Host is the host followed by a space and a job name that is
+	// the same on all nodes. A job's gate reports no logins or rejections.
 	Host  hostlimit.Key
 	Own   hostlimit.Limits
 	Share Share
@@ -25,7 +26,8 @@ type Usage struct {
 	Stalled bool
 	// Congested is set if the network link cannot carry more requests to the host.
 	Congested bool
-	// HeldBack is when the host last had no active request because other hosts filled the node's window.
+	// HeldBack is the last time that no request to this host could run because other hosts had filled the node's
+	// congestion window.
 	HeldBack time.Time
 	// RequestRate is the recent number of requests started per second.
 	RequestRate float64
@@ -36,7 +38,8 @@ type Usage struct {
 	Logins                       []LoginUsage
 }
 
-// IsWorkOf reports whether the gate belongs to one of the namespace's jobs at the host.
+// IsWorkOf reports whether u describes the gate of a job with its own limits, in the given namespace and at the given
+// host.
 func (u Usage) IsWorkOf(namespace string, host hostlimit.Key) bool {
 	return strings.HasPrefix(string(u.Host), string(host)+" "+namespace+"/")
 }
@@ -45,12 +48,12 @@ func (u Usage) IsWorkOf(namespace string, host hostlimit.Key) bool {
 type LoginUsage struct {
 	Login
 	InUse, Waiting int
-	// Learned is zero unless rejections lowered the limits.
+	// Learned holds the adaptive limits. It is zero unless they were lowered because the host rejected requests.
 	Learned hostlimit.Limits
-	// Alarmed is when a response to this node last lowered the limits or requested a pause.
+	// Alarmed is the last time that a response to this node caused the limits to be lowered or asked it to wait.
 	Alarmed time.Time
-	// PausedUntil is zero unless requests are paused. Asked is the latest time until which the host told this node to
-	// wait, for example with Retry-After.
+	// PausedUntil is zero unless requests are paused. Asked is the latest time until which the host has asked this node
+	// to wait, for example with Retry-After.
 	PausedUntil, Asked time.Time
 }
 

@@ -11,24 +11,27 @@ import (
 )
 
 const (
-	// sampleInterval is the minimum time between two readings of the sockets' statistics. Each reading takes a
-	// system call, so the interval is also at least socketInterval for each socket.
+	// sampleInterval is the minimum time between two samples of socket statistics. Reading them takes a system call per
+	// socket, so the interval is also at least socketInterval times the number of sockets.
 	sampleInterval = checkInterval / 2
 	socketInterval = time.Millisecond
-	// unreadAfter is how long a body must go unread before its request stops counting against the windows.
+	// unreadAfter is how long a response body must go unread before its request stops counting against the congestion
+	// windows.
 	unreadAfter = time.Second
-	// unansweredAfter is how long a read may wait for a slow or dead server's response before it stops counting against
-	// the windows.
+	// unansweredAfter is how long a read may wait for a response from a slow or dead server before it stops counting
+	// against the congestion windows.
 	unansweredAfter = 3 * time.Second
-	// waitingRoomGrowth is how much [hostWindow.waitingRoom] grows with each small response from a slow server.
+	// waitingRoomGrowth is added to [hostWindow.waitingRoom] after each small response from a slow server. Such reads
+	// barely use the network, so more of them can be allowed at once.
 	waitingRoomGrowth = 2
 	// strainMemory is how long a host is considered congested after packet loss or queuing delay.
 	strainMemory = 3 * time.Second
-	// windowLoanAfter is how long the same requests must fill the node's window before it grants a loan (an extra
-	// slot). The time doubles with each outstanding loan.
+	// windowLoanAfter is how long the node's congestion window must be filled by the same requests before an extra slot
+	// is granted. The time doubles with each extra slot in use.
 	windowLoanAfter = 5 * time.Second
-	// largeFileAfter is the age at which a request counts as a large file, which makes extra slots easier to get.
-	// Medium files on a slow link finish sooner, and extra requests would only delay them.
+	// largeFileAfter is how long a request must run before it is assumed to be for a large file, which makes it easier
+	// for other requests to get an extra slot. Medium-sized files finish sooner even on a slow link, and extra requests
+	// would only delay them.
 	largeFileAfter = 30 * time.Second
 )
 
@@ -36,15 +39,16 @@ const (
 type nodeWindow struct {
 	congestion.Window
 	nearest congestion.Nearest
-	// requests is the sum of [hostWindow.requests] over all hosts. loans counts the requests admitted beyond the
-	// window, except those admitted by [nodeWindow.mayOvertake], which are counted in overtakers.
+	// requests is the number of requests that are using the network link: the sum of [hostWindow.requests] over all
+	// hosts. loans counts the extra slots granted because the window stayed full for a long time. overtakers counts the
+	// extra slots granted by [nodeWindow.mayOvertake].
 	requests, loans, overtakers int
-	// waiting holds the gates that are waiting for capacity in the window, in arrival order. turn is the gate that may
-	// admit one request ahead of them, or nil.
+	// waiting holds the gates that are waiting for room in the congestion window, in arrival order. turn, if not nil,
+	// is a gate that may admit one request ahead of them.
 	waiting []*gate
 	turn    *gate
-	// moved is when a request last took a slot in the window, or a long one finished. Requests that bypass the window
-	// do not count. lent is the time of the last loan.
+	// moved is used to tell how long the congestion window has been stuck. It is the last time that a request took a
+	// regular slot or a long-running request finished. lent is the last time that an extra slot was granted.
 	moved, lent time.Time
 	nextSample  time.Time
 }
@@ -53,18 +57,21 @@ type nodeWindow struct {
 type hostWindow struct {
 	congestion.Window
 	path congestion.Path
-	// holders are the admitted requests, including multiplexed ones. requests counts those that use the link.
+	// holders are the admitted requests, including multiplexed ones. requests counts those that are currently using the
+	// network link, and therefore count against the window.
 	holders  []*Pass
 	requests int
-	// waitingRoom is how many reads may wait for their response without counting against the windows.
+	// waitingRoom is the number of reads that may wait for a response without counting against the congestion windows.
 	waitingRoom int
 	// inLine is set while the gate is in [nodeWindow.waiting].
 	inLine bool
-	// strained is when a connection last had packet loss or queuing delay. heldBack is [Usage.HeldBack].
+	// strained is the last time that a connection had packet loss or queuing delay. heldBack is the last time that
+	// other hosts had filled the node's window, so that no request to this host could run; see [Usage.HeldBack].
 	strained, heldBack time.Time
 }
 
-// loan records which windows granted a request an extra slot, or that the request overtook other jobs.
+// loan records why a request was allowed to exceed the congestion windows: the host's or node's window granted it an
+// extra slot, or it was allowed ahead of other jobs.
 type loan struct{ fromHost, fromNode, overtakes bool }
 
 type lookupKey struct{}
@@ -73,7 +80,8 @@ type lookupKey struct{}
 // windows.
 func ForLookup(ctx context.Context) context.Context { return context.WithValue(ctx, lookupKey{}, true) }
 
-// EnableWindow limits concurrent requests to what the network link carries. Call it before the first request.
+// EnableWindow enables congestion control, which limits concurrent requests to what the network link can carry. It must
+// be called before the first request.
 func (gs *Gates) EnableWindow() {
 	gs.window = &nodeWindow{Window: congestion.NewWindow(time.Now()), nearest: congestion.Nearest{}}
 }
@@ -96,7 +104,7 @@ func TrackDial(ctx context.Context) (done func(net.Conn)) {
 	}
 }
 
-// sample updates the windows of the node and of all active hosts, unless it did so recently.
+// sample updates the congestion windows of the node and of all active hosts, unless they were updated recently.
 func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 	if w == nil || now.Before(w.nextSample) {
 		return
@@ -122,13 +130,14 @@ func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 		}
 	}
 	w.nextSample = now.Add(max(sampleInterval, time.Duration(sockets)*socketInterval))
-	// If only one host shows congestion, the bottleneck may be at its end, so leave it to that host's window.
+	// If only one host shows congestion, the bottleneck may be on its side of the network. Shrink only that host's
+	// window, not the node's.
 	w.Update(now, total, congestion.Load{Requests: w.requests, Settled: settled, Elsewhere: strainedHosts < 2})
 }
 
-// loadOf determines which of a host's requests use the link and returns their load. Multiplexed requests' share of
-// Settled is returned separately: they may only be waiting for a login, so they grow the node's window but not the
-// host's.
+// loadOf determines which of a host's requests are using the network link, and returns the load with which to update
+// the host's congestion window. Multiplexed requests may only be waiting for a login, so they should grow the node's
+// window but not the host's. Their share of [congestion.Load.Settled] is therefore returned separately.
 func (w *nodeWindow) loadOf(h *hostWindow, now time.Time) (load congestion.Load, multiplexed float64) {
 	settleTime := h.path.SettleTime()
 	room := h.waitingRoom
@@ -165,8 +174,8 @@ func (w *nodeWindow) setUsesLink(p *Pass, usesLink bool) {
 	p.gate.window.requests += change
 }
 
-// allows reports whether the windows have capacity for a request. If only the node's window is full, the gate is queued
-// for it.
+// allows reports whether the congestion windows have room for a request. If only the node's window is full, it adds the
+// gate to that window's waiting list.
 func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
 	p.skipped = p.skipsWindow()
 	if w == nil || p.skipped {
@@ -189,8 +198,9 @@ func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
 		p.loan = loan{fromHost: exceedsHost}
 		return true
 	}
-	// Large files can fill the window for hours and must not block all other requests. A request with competitors may
-	// take only the first extra slot, or queues of large files would take them all.
+	// Large files can fill the congestion window for hours and must not block all other requests, so grant extra slots.
+	// A request that competes with similar running requests may take only the first extra slot, or queues of large
+	// files would take them all.
 	if w.mayLend(now) && (!competes || (w.loans == 0 && p.mayBorrow(now))) {
 		p.loan = loan{fromHost: competes, fromNode: true}
 		return true
@@ -205,22 +215,24 @@ func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
 	return false
 }
 
-// skipsWindow reports whether a request is urgent, continues a request that was already admitted, or depends on a check
-// that cannot be repeated.
+// skipsWindow reports whether a request is exempt from waiting for the congestion windows, because it is urgent,
+// continues a request that was already admitted, or depends on a check that cannot be repeated.
 func (p *Pass) skipsWindow() bool {
 	outer := p.call.outer
 	isNested := outer != nil && outer.latest.Load().state == admitted
 	return p.class >= Urgent || p.continues || isNested || (p.check != nil && p.check.repeat == nil)
 }
 
-// competesWith reports whether two requests to a host have the same login and kind. A request without a competitor may
-// exceed a window, so that listings do not wait for transfers and namespaces do not wait for each other.
+// competesWith reports whether two requests to a host have the same login and kind (read, write or lookup). A request
+// that competes with no other may exceed a congestion window, so that listings do not wait for transfers and namespaces
+// do not wait for each other.
 func (p *Pass) competesWith(other *Pass) bool {
 	return p.login == other.login && p.call.Writes == other.call.Writes && p.isLookup == other.isLookup
 }
 
-// mayBorrow reports whether a request may exceed a window despite having competitors. They must all be long-running,
-// and none may hold an extra slot, so that a queue of large files adds only one request.
+// mayBorrow reports whether a request may exceed a congestion window even though similar requests are running. Those
+// must all be long-running and none may hold an extra slot, so that a queue of large files exceeds the window by only
+// one request.
 func (p *Pass) mayBorrow(now time.Time) bool {
 	for _, other := range slices.Backward(p.gate.window.holders) {
 		isRecent := !other.skipped && now.Sub(other.began) < largeFileAfter
@@ -233,8 +245,9 @@ func (p *Pass) mayBorrow(now time.Time) bool {
 
 func (w *nodeWindow) hasRoom() bool { return w.requests < w.Size() }
 
-// mayLend reports whether the window has been full and unchanged for long enough to grant an extra slot. If large files
-// fill it, a released extra slot can be reused immediately.
+// mayLend reports whether to admit a request beyond the full congestion window, because the same requests have been
+// occupying it for a long time. If those are large files, an extra slot that was released can be granted again
+// immediately.
 func (w *nodeWindow) mayLend(now time.Time) bool {
 	stuck := now.Sub(w.moved)
 	isDue := stuck >= largeFileAfter || now.Sub(w.lent)>>w.loans >= windowLoanAfter
@@ -289,7 +302,8 @@ func (w *nodeWindow) release(p *Pass, now time.Time) {
 	if p.loan.fromNode {
 		w.loans--
 	}
-	// If a long request's extra slot were reassigned immediately, an overfull window would never drain.
+	// A long-running request has finished, so restart the delay before an extra slot may be granted. If its slot were
+	// granted again immediately, the number of requests would never drop back to the window size.
 	if !p.skipped && now.Sub(p.began) >= windowLoanAfter {
 		w.moved = now
 	}
@@ -297,8 +311,9 @@ func (w *nodeWindow) release(p *Pass, now time.Time) {
 	h.holders = slices.DeleteFunc(h.holders, func(other *Pass) bool { return other == p })
 }
 
-// resizeWaitingRoom adjusts waitingRoom after a successful request. Reads that wait for a slow server and then finish
-// within a few round trips barely use the link, so more of them are harmless even if another program saturates it.
+// resizeWaitingRoom adjusts waitingRoom after a successful request. Reads that spend most of their time waiting for a
+// slow server and then finish within a few round trips barely use the network link, so allowing more of them is
+// harmless even if another program is saturating it.
 func (h *hostWindow) resizeWaitingRoom(p *Pass, now time.Time) {
 	switch {
 	case p.call.Writes:

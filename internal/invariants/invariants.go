@@ -12,15 +12,16 @@ import (
 // Report receives invariant violations. Checks are disabled while it is nil. Only tests set it.
 var Report atomic.Pointer[func(error)]
 
-// A structure with at most small items is checked after every step. Larger ones skip steps, for an amortized cost of
-// about itemsPerStep items, so that big tests do not take quadratic time. A wrong count persists, so the next check
-// finds it.
+// Structures with no more than small items are checked after every change. Larger ones are checked less often, at an
+// amortized cost of about itemsPerStep items per change, so that big tests do not take quadratic time. An incorrect
+// count stays incorrect, so the next check still finds it.
 const (
 	small        = 32
 	itemsPerStep = 4
 )
 
-// Checker decides when a structure is checked. It is guarded by the structure's lock. The zero value is ready to use.
+// Checker decides when to check a data structure's invariants. It must be guarded by that structure's lock. The zero
+// value is ready to use.
 type Checker struct{ skip int }
 
 // Step calls recount if a check is due. recount returns the number of items it visited and any inconsistency.

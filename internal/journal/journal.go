@@ -50,7 +50,7 @@ func (j *Journal) Run(arguments any, newID func() string, call func(id string) e
 	return err
 }
 
-// claim locks the file of an interrupted call, or a new one.
+// claim locks the journal file of an interrupted call with the same arguments, or creates and locks a new one.
 func (j *Journal) claim(key string, newID func() string) (*os.File, error) {
 	if err := os.MkdirAll(j.Dir, 0o700); err != nil {
 		return nil, err
@@ -71,8 +71,8 @@ func (j *Journal) claim(key string, newID func() string) (*os.File, error) {
 				}
 			}
 		}
-		// A concurrent identical call may claim the new file, and its ID, before it is locked here, so each attempt
-		// needs a new ID.
+		// Generate a new ID on each attempt, because a concurrent identical call may claim the new file, and with it
+		// the ID, before it is locked here.
 		name := key + "." + rand.Text() + "." + newID()
 		if entry, err := lock(filepath.Join(j.Dir, name), os.O_CREATE); entry != nil || err != nil {
 			return entry, err
@@ -80,7 +80,7 @@ func (j *Journal) claim(key string, newID func() string) (*os.File, error) {
 	}
 }
 
-// Digest returns a hash of a value without pointers, as 32 hexadecimal digits.
+// Digest returns a hash of value as 32 hexadecimal digits. The value must not contain pointers.
 func Digest(value any) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%#v", value))
 	return fmt.Sprintf("%X", sum[:16])

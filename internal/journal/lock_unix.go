@@ -26,7 +26,8 @@ func lock(path string, flag int) (*os.File, error) {
 	return nil, err
 }
 
-// unlock releases the lock explicitly before closing the file, because a newly forked child process shares both.
+// unlock releases the lock explicitly before closing the file. Closing alone would not release it if a newly forked
+// child process still shares the descriptor.
 func unlock(f *os.File) {
 	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN)
 	_ = f.Close() // nothing was written

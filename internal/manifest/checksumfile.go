@@ -14,14 +14,15 @@ import (
 
 // ChecksumFile is a parsed checksum file, such as SHA256SUMS.
 type ChecksumFile struct {
-	// byName indexes the lines by base name, or "" for lines without a path.
+	// byName indexes the lines by base name. Lines without a path are stored under "".
 	byName map[string][]checksumLine
-	// byEnd indexes lines with common base names by each longer path suffix, such as "b/x" and "a/b/x". Without it,
-	// Find would scan all lines for each download when every folder has a file with the same name.
+	// byEnd indexes lines whose base name occurs many times by each longer suffix of their path, such as "b/x" and
+	// "a/b/x". Without it, Find would scan all lines for each download when every folder has a file with the same name.
 	byEnd map[string][]checksumLine
 }
 
-// commonName is the number of lines that must share a base name for it to count as common.
+// commonName is the number of lines with the same base name at which [ChecksumFile] starts indexing them by longer path
+// suffixes.
 const commonName = 16
 
 type checksumLine struct {
@@ -29,22 +30,22 @@ type checksumLine struct {
 	path string
 }
 
-// taggedLine matches the lines of BSD systems and OpenSSL: SHA256 (NAME) = HEX.
+// taggedLine matches a checksum line in the format used by BSD and OpenSSL: SHA256 (NAME) = HEX.
 var taggedLine = lazyregexp.New(`^([\w/-]+) ?\((.+)\) ?= ?(\S+)$`)
 
-// powerShellRow matches a row of Get-FileHash, as a table or from Export-Csv: ALGORITHM HEX PATH. PowerShell
-// ends a cell that is too wide with an ellipsis.
+// powerShellRow matches a row of PowerShell's Get-FileHash output, as a table or from Export-Csv: ALGORITHM HEX PATH.
+// PowerShell truncates cells that are too wide with an ellipsis.
 var powerShellRow = lazyregexp.New(`^"?(MD5|SHA\d{1,3})["\s,;]+([[:xdigit:]]{16,}(?:\.\.\.|…)?)["\s,;]+(.+?)"?$`)
 
-// powerShellItem matches the same three values as Format-List prints them.
+// powerShellItem matches the algorithm, hash and path in Get-FileHash output as printed by Format-List.
 var powerShellItem = lazyregexp.New(`Algorithm +: (\w+)\s+Hash +: (\w+)\s+Path +: `)
 
 // maxUnpackedChecksums is the maximum decompressed size of a checksum file, in bytes.
 const maxUnpackedChecksums = 256 << 20
 
-// ParseChecksumFile reads the output of sha256sum and similar programs, of BSD systems, OpenSSL and
-// Get-FileHash, and Gentoo's DIGESTS and Manifest files; the file may be compressed with gzip. Lines without
-// a supported checksum, such as those of a signature, are skipped.
+// ParseChecksumFile parses a checksum file, which may be compressed with gzip. It accepts the output of sha256sum and
+// similar programs, the BSD, OpenSSL and Get-FileHash formats, and Gentoo's DIGESTS and Manifest files. Lines without a
+// supported checksum, such as signature lines, are skipped.
 func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 	text, err := decode(saved, Options{MaxBytes: maxUnpackedChecksums})
 	if err != nil {
@@ -87,7 +88,7 @@ func (f ChecksumFile) addEnds(lines []checksumLine) {
 	}
 }
 
-// closest returns the candidate lines for the longest path suffix match.
+// closest returns the lines that may describe the wanted path, using the longest indexed suffix of that path.
 func (f ChecksumFile) closest(wanted string) []checksumLine {
 	for end := wanted; strings.Contains(end, "/"); _, end, _ = strings.Cut(end, "/") {
 		if lines := f.byEnd[end]; lines != nil {
@@ -97,7 +98,7 @@ func (f ChecksumFile) closest(wanted string) []checksumLine {
 	return f.byName[path.Base(wanted)]
 }
 
-// addPowerShellRow adds the cells of a match of powerShellRow.
+// addPowerShellRow adds the checksum from a row of Get-FileHash output. cells holds the submatches of powerShellRow.
 func (f ChecksumFile) addPowerShellRow(cells []string) error {
 	for _, cell := range cells {
 		if strings.HasSuffix(cell, "...") || strings.HasSuffix(cell, "…") {
@@ -214,8 +215,8 @@ func bestMatch(lines []checksumLine, wanted string) (content.Checksums, *errcode
 	return sums, nil
 }
 
-// matchPaths scores 2 for each trailing segment that two paths share, plus 1 if the whole listed
-// path matches.
+// matchPaths scores how well a listed path matches another path. Each shared trailing segment is worth 2, and a match
+// of the whole listed path adds 1.
 func matchPaths(listed, wanted string) (score int) {
 	a := strings.Split(strings.TrimPrefix(listed, "/"), "/")
 	b := strings.Split(wanted, "/")

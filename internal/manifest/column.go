@@ -11,15 +11,15 @@ func (b *builder) isURLColumn(label string) bool {
 	return label != "" && strings.EqualFold(label, b.options.URLColumn)
 }
 
-// isChosen reports whether a field is in [Options.URLColumn] and has a value.
+// isChosen reports whether f is a non-empty value in the column that the user selected with [Options.URLColumn].
 func isChosen(f field) bool { return f.chosen && !isMissing(f.value) }
 
-// narrow removes URLs outside the chosen column from a row, along with the fields that describe them. Otherwise the
-// chosen file would be verified against another file's checksum or fetched from its mirror. chosen is the first field
-// in that column.
+// narrow reduces a row that lists several files to the file in the column selected with [Options.URLColumn]. It removes
+// the other files' URLs and the fields that describe them, so that the selected file is not verified against another
+// file's checksum or fetched from its mirror. chosen is the first field in the selected column.
 func (b *builder) narrow(fields []field, chosen field) []field {
-	// Fields such as "md5" do not say which file they describe. Assume it is the file that would come first without
-	// [Options.URLColumn].
+	// A field such as "md5" does not say which file it describes. Assume that it describes the file that would be
+	// picked first if [Options.URLColumn] were not set.
 	main := chosen
 	isAmbiguous := func(f field) bool { return f.role == roleMirror || (f.subject == "" && f.role != roleOther) }
 	if slices.ContainsFunc(fields, func(f field) bool { return !f.chosen && isAmbiguous(f) }) {
@@ -57,8 +57,8 @@ func (b *builder) narrow(fields []field, chosen field) []field {
 	})
 }
 
-// isSameFile reports whether the fields chosen and main refer to the same file. For example, in a GitHub release, "url"
-// points to the metadata of the file that "name" and "digest" describe.
+// isSameFile reports whether the URL fields chosen and main refer to the same file. For example, the "url" field of a
+// GitHub release asset points to metadata, but its "name" and "digest" fields describe the file at the download URL.
 func isSameFile(chosen, main field, fields []field) bool {
 	if main.chosen || chosen.alternative {
 		return true
@@ -69,8 +69,9 @@ func isSameFile(chosen, main field, fields []field) bool {
 	})
 }
 
-// isSavedList reports whether a list without a header row contains only URLs and mirrors, as written by [Format]. A
-// command that retries such a list still passes the original URL column option.
+// isSavedList reports whether a list looks like a saved list of failed downloads, as written by [Format]: it has no
+// header row and contains only URLs and mirrors. The command that retries such a list still names the original list's
+// URL column, so the missing column must not be an error.
 func (p *lineParser) isSavedList(lines []string) bool {
 	if len(p.columns) > 0 || strings.Trim(p.options.URLColumn, "0123456789") == "" { // a number means a position
 		return false

@@ -28,8 +28,8 @@ func isMissing(value string) bool {
 	return len(value) <= 4 && slices.Contains([]string{"", "-", ".", "na", "n/a", "#n/a", "nan", "null", "none", `\n`}, strings.ToLower(value))
 }
 
-// cutPrefix splits a value such as "sha256:HEX", "SHA-1=HEX" or "sha384-BASE64". The algorithm is ""
-// if the value names none.
+// cutPrefix splits a value such as "sha256:HEX", "SHA-1=HEX" or "sha384-BASE64" into its algorithm and digest. The
+// algorithm is "" if the value has no such prefix.
 func cutPrefix(value string) (algorithm, digits string) {
 	const longestName = len("blake2b-256")
 	for i := min(len(value)-1, longestName); i > 0; i-- {
@@ -45,7 +45,8 @@ func cutPrefix(value string) (algorithm, digits string) {
 // lastPrefix caches the last argument and result of algorithmOfPrefix, since values in a list tend to share a prefix.
 var lastPrefix atomic.Pointer[[2]string]
 
-// algorithmOfPrefix returns the algorithm if prefix consists only of its name, and "" otherwise.
+// algorithmOfPrefix returns the digest algorithm that prefix names, or "" if prefix is anything other than an algorithm
+// name.
 func algorithmOfPrefix(prefix string) string {
 	if last := lastPrefix.Load(); last != nil && last[0] == prefix {
 		return last[1]
@@ -83,8 +84,8 @@ func LooksLikeDigest(value string) bool {
 		return false
 	}
 	if algorithm, digits := cutPrefix(value); algorithm != "" {
-		// A prefix without ":" or "=" is not enough, because a file may be called "md5-test" or
-		// "sha256 notes".
+		// Without ":" or "=", an algorithm prefix alone does not make the value a digest, because a file may be called
+		// "md5-test" or "sha256 notes".
 		explicit := strings.ContainsAny(value[:len(value)-len(digits)], ":=")
 		return explicit || (len(digits) >= 22 && strings.Trim(digits, alphanumeric+"+/=") == "")
 	}
@@ -147,9 +148,9 @@ func splitDigests(value string) []string {
 	return values
 }
 
-// addDigest adds the digests of a field to an entry. A digest with an unsupported algorithm is an
-// error if the field implies that the content will be verified and the entry has no other digest so
-// far.
+// addDigest adds the digests in a field to an entry. If they use an unsupported algorithm and the entry has no other
+// digest, it returns an error, because the user expects the content to be verified. There is no error if the field's
+// name itself specifies the unsupported algorithm.
 func (b *builder) addDigest(e *Entry, f field) error {
 	if isMissing(f.value) {
 		return nil

@@ -20,7 +20,7 @@ func unmarshalXML(text []byte, into any) error {
 	return d.Decode(into)
 }
 
-// prefetchList is the XML document at an IndirectContentUri of ContentPrefetcher. The schema
+// prefetchList is the XML document that a Windows ContentPrefetcher fetches from its IndirectContentUri. The schema
 // capitalizes the name of the root element, but the documented example does not.
 type prefetchList struct {
 	XMLName xml.Name
@@ -71,7 +71,8 @@ func withoutComments(text []byte) []byte {
 // listMembers are the JSON keys that may hold the array of files, in order of preference.
 var listMembers = []string{"files", "urls", "items", "entries"}
 
-// ckanURLs is the field that lists a data set's files in the CKAN API. The sibling "result.url" is a home page.
+// ckanURLs is the field that lists a data set's files in a CKAN API response. The "result.url" field is not used
+// because it points to a home page.
 const ckanURLs = "result.resources.url"
 
 // parseJSON parses an array of URLs or objects, optionally wrapped in an object, or a sequence of objects as in JSON
@@ -167,7 +168,8 @@ func splitDocuments(text []byte) (documents [][]byte, err error) {
 	return documents, nil
 }
 
-// findList returns the entries of a single JSON document, and any fields that specify the algorithm for all of them.
+// findList returns the list of entries in a single JSON document, along with any fields that specify the digest
+// algorithm for all entries.
 func (b *builder) findList(document []byte) (list [][]byte, algorithm []field, err error) {
 	if document[0] == '[' {
 		return slices.Collect(elementsOf(document)), nil, nil
@@ -204,8 +206,8 @@ func (b *builder) findList(document []byte) (list [][]byte, algorithm []field, e
 	return [][]byte{document}, nil, err
 }
 
-// readOuter returns the list's sibling fields that specify an algorithm, and warns about ignored checksums and other
-// lists.
+// readOuter examines the other members of the JSON object that contains the list of files. It returns those that name
+// the digest algorithm for all files, and warns about checksums and additional URL lists, which are ignored.
 func (b *builder) readOuter(members []jsonMember) (algorithm []field) {
 	for _, f := range b.flatten(members) {
 		switch {
@@ -221,8 +223,8 @@ func (b *builder) readOuter(members []jsonMember) (algorithm []field) {
 	return algorithm
 }
 
-// checkOnlyEntry returns an error unless a document without a list can be treated as a single entry. A GitHub release
-// cannot: its "url" points to metadata, and its files are in an array.
+// checkOnlyEntry returns an error if a JSON document without a list of files cannot be treated as a single entry. A
+// GitHub release is an example: its top-level "url" points to metadata, and its files are in a nested array.
 func (b *builder) checkOnlyEntry(fields []field, indented bool) error {
 	nested := ""
 	for _, f := range fields {
@@ -246,7 +248,8 @@ const (
 	maxLabel = 200
 	// maxDepth limits the nesting depth that is parsed, because each level rescans its text.
 	maxDepth = 100
-	// maxNumbers is the field count at or above which numbers in arrays are ignored, regardless of their key.
+	// maxNumbers bounds the memory used by large numeric arrays. Once an entry has this many fields, further numbers in
+	// arrays are ignored.
 	maxNumbers = 1 << 16
 )
 
@@ -286,7 +289,7 @@ func (b *builder) flatten(members []jsonMember) (fields []field) {
 	return fields
 }
 
-// labeled returns f marked as the JSON member at path.
+// labeled returns a copy of f that is marked as a JSON member with the given path.
 func (b *builder) labeled(f field, path string) field {
 	f.label = path[max(0, len(path)-maxLabel):]
 	f.fieldName = b.nameOf(f.label)

@@ -20,15 +20,16 @@ type field struct {
 	label, value string
 	// column is the position of a cell, or of a value in a JSON array, counted from 1.
 	column int
-	// member is set if the field is not a table cell.
+	// member is set if the field is a JSON member rather than a table cell.
 	member bool
-	// object distinguishes the nested objects of a JSON entry; the entry itself is 0.
+	// object identifies the nested JSON object that contains the field. It is 0 for the entry's top-level object.
 	object int32
-	// item is the path of the objects in arrays that enclose the field, such as "1.4.".
+	// item identifies the array elements that the field is nested in, as a dotted path such as "1.4.". Fields in
+	// different elements of an array describe different files.
 	item string
 }
 
-// String names the field in messages.
+// String returns a description of the field for use in messages.
 func (f field) String() string {
 	switch {
 	case f.member:
@@ -42,15 +43,16 @@ func (f field) String() string {
 // isPlainURL reports whether the field's name marks it as the entry's URL.
 func (f field) isPlainURL() bool { return f.role == roleURL && f.subject == "" }
 
-// isBeside reports whether two fields may describe the same file. Fields in different objects of an array cannot.
+// isBeside reports whether two fields may describe the same file. Fields that belong to different elements of an array
+// never do.
 func (f field) isBeside(other field) bool {
 	return strings.HasPrefix(f.item, other.item) || strings.HasPrefix(other.item, f.item)
 }
 
-// file holds the entries that come from one field of a row. That is usually one entry, but may be
-// several if the field has URLs separated by semicolons.
+// file holds the download entries produced by one field of a row. There is usually one, but there may be several if the
+// field contains URLs separated by semicolons.
 type file struct {
-	// source is the index of the field.
+	// source is the index of the field that contains the URL.
 	source  int
 	subject string
 	entries []Entry
@@ -76,7 +78,8 @@ func (b *builder) add(n int, fields []field) error {
 	if err != nil {
 		return err
 	}
-	// Handle unsupported digests last, once the others are known.
+	// Make two passes, leaving digests with an unsupported algorithm for the second. Whether those are an error depends
+	// on whether the entry has another digest.
 	for _, late := range []bool{false, true} {
 		for i, f := range fields {
 			_, isFile := slices.BinarySearchFunc(files, i, func(x file, i int) int { return x.source - i })
@@ -155,9 +158,9 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 	return files, nil
 }
 
-// isFurtherURL reports whether f is a mirror of first. URLs in one JSON array are separate files unless they have the
-// same file name, as in the lists of build tools. In addition, URLs on the same server must share a checksum, and URLs
-// on different servers must not have their own checksums, names or sizes.
+// isFurtherURL reports whether f is a mirror of first rather than a separate file. For URLs in the same JSON array, as
+// in the lists used by build tools, the file names must match. If they do, f is a mirror if one checksum covers the
+// whole array, or if the URLs are on different servers and have no checksums, names or sizes of their own.
 func isFurtherURL(f, first field, fields []field) bool {
 	if !f.member || f.label != first.label {
 		return isMirror(f, first)
@@ -186,7 +189,8 @@ func (b *builder) findSources(fields []field) []int {
 	return withSiblings(fields, slices.IndexFunc(fields, isChosen))
 }
 
-// withSiblings returns i and the indexes of later values in the same JSON member or chosen column.
+// withSiblings returns the indexes of the URL field i and of the later fields that belong with it: other values of the
+// same JSON member, and other fields in [Options.URLColumn].
 func withSiblings(fields []field, i int) []int {
 	found := []int{i}
 	for n := i + 1; n < len(fields); n++ {
@@ -197,9 +201,10 @@ func withSiblings(fields []field, i int) []int {
 	return found
 }
 
-// usualSources is findSources without [Options.URLColumn]. A field called "url" or the like excludes all others.
+// usualSources returns the indexes of the fields that hold the URLs to download if the user has not selected a column
+// with [Options.URLColumn]. If a field is named "url" or something similar, all other fields are ignored.
 func (b *builder) usualSources(fields []field) []int {
-	// Each rule applies only if those before it match no field.
+	// Try the rules in order and use the first one that matches a field.
 	for _, rule := range []func(f field) bool{
 		func(f field) bool { return strings.EqualFold(f.label, "url") && isSource(f.value) },
 		func(f field) bool { return f.isPlainURL() && (isSource(f.value) || isHostPath(f)) },
@@ -281,8 +286,8 @@ func (b *builder) resolve(source string) string {
 	return b.base.ResolveReference(reference).String()
 }
 
-// isMirror reports whether f has another URL for the same file as source. A link to a home page or
-// a license must not be tried when the source fails.
+// isMirror reports whether f holds an alternative URL for the same file as source. Other links, such as to a home page
+// or license, must not be used as a fallback when the source fails.
 func isMirror(f, source field) bool {
 	switch {
 	case !onServer(f.value):
@@ -293,7 +298,8 @@ func isMirror(f, source field) bool {
 	return f.role == roleURL && strings.Trim(f.subject, "0123456789") == "" && place.FileName(f.value) == place.FileName(source.value)
 }
 
-// use applies a field to the file that it describes, or warns if a relevant-looking field is unused.
+// use applies an additional field of a row, such as a checksum, size, name or mirror, to the file that it describes. It
+// warns if the field looks relevant but cannot be used.
 func (b *builder) use(files []file, fields []field, f field) error {
 	entries := entriesOf(files, fields, f)
 	switch {
@@ -303,7 +309,8 @@ func (b *builder) use(files []file, fields []field, f field) error {
 			e = &entries[0]
 		}
 		e.Mirrors = append(e.Mirrors, f.value)
-		// In a GitHub folder listing, "url" has the file's name but points to its metadata.
+		// Warn if a mirror looks more like a download link than the source does. In a GitHub folder listing, for
+		// example, "url" ends in the file's name but points to its metadata.
 		if f.role == roleURL && promisesFile(f.label) && !promisesFile(fields[files[0].source].label) && b.options.URLColumn == "" {
 			b.warn("%s is used only as a mirror; to download its URLs, pass --url-column %.60q", f, f.label)
 		}
@@ -324,8 +331,8 @@ func (b *builder) use(files []file, fields []field, f field) error {
 	return nil
 }
 
-// isUnusedURL reports whether a field that is neither a source nor a mirror has a URL that was possibly intended as
-// one.
+// isUnusedURL reports whether a field that is not used as a source or mirror contains a URL that may have been intended
+// as one.
 func (f field) isUnusedURL() bool {
 	switch f.role {
 	case roleDigest, roleOption:
@@ -366,7 +373,8 @@ func entriesOf(files []file, fields []field, f field) []Entry {
 	return found.entries
 }
 
-// describe applies a digest or size field, which has one value per entry.
+// describe sets the checksum or size of the entries from a field. If there are several entries, the field must have one
+// semicolon-separated value for each.
 func (b *builder) describe(entries []Entry, f field) error {
 	values := []string{f.value}
 	if len(entries) > 1 && !isMissing(f.value) {

@@ -11,7 +11,7 @@ import (
 // This file splits JSON text into values without decoding or validating them. Decoding with encoding/json can take up to a hundred
 // times as much memory as the text.
 
-// betweenValues holds the characters that separate JSON values.
+// betweenValues holds the characters that can appear between JSON values.
 const betweenValues = " \t\r\n,:"
 
 // valueScanner finds the end of a JSON value that may span several chunks.

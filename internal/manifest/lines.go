@@ -24,11 +24,11 @@ type lineParser struct {
 	separator rune
 	// columns holds the header row's cells, if there is one.
 	columns []string
-	// row is the line number of the last row, which option lines apply to.
+	// row is the line number of the most recent row. Subsequent option lines apply to that row.
 	row int
 	// session is set if the list is an aria2 session file.
 	session bool
-	// hiddenRow is the number of the first comment line that looks like a row.
+	// hiddenRow is the line number of the first comment that looks like a commented-out row.
 	hiddenRow int
 	// hasLabels is set if the list has no header and some row has a cell before its URL.
 	hasLabels bool
@@ -77,8 +77,9 @@ func clearSignature(lines []string) {
 	}
 }
 
-// rejectRow rejects the current row because of an error on line n. If that line is an option, the row's entries are
-// removed, because they would be downloaded without their checksum or under the wrong name.
+// rejectRow rejects the current row because of an error on line n. If that line is one of the row's options, the
+// entries already added for the row are removed, because they would be downloaded without their checksum or under the
+// wrong name.
 func (p *lineParser) rejectRow(n int, read []string, err error) error {
 	for p.rowIsValid() {
 		p.Entries = p.Entries[:len(p.Entries)-1]
@@ -87,7 +88,7 @@ func (p *lineParser) rejectRow(n int, read []string, err error) error {
 	return p.reject(first, strings.Join(read[first-1:], "\n"), locate(err, "line", n))
 }
 
-// rowIsValid reports whether the last entry comes from the current row.
+// rowIsValid reports whether the current row was accepted, that is, whether it produced the last entry.
 func (p *lineParser) rowIsValid() bool {
 	return len(p.Entries) > 0 && p.Entries[len(p.Entries)-1].Line == p.row
 }
@@ -156,8 +157,8 @@ func isRemark(text string) bool {
 	return strings.HasPrefix(text, "#") && strings.HasPrefix(strings.TrimLeft(text, "#"), " ")
 }
 
-// isRowWithHash reports whether line n is a row whose first cell starts with #, such as an order number or "#N/A". If
-// the user may have commented the row out, it is treated as a comment, with a warning.
+// isRowWithHash reports whether line n is a data row whose first cell starts with #, such as an order number or "#N/A",
+// rather than a comment. A line that may be a commented-out row is treated as a comment, and recorded for a warning.
 func (p *lineParser) isRowWithHash(n int, text string) bool {
 	if len(p.columns) == 0 && beginsWithLabel(text) {
 		p.hiddenRow = cmp.Or(p.hiddenRow, n)
@@ -177,7 +178,8 @@ func (p *lineParser) isRowWithHash(n int, text string) bool {
 	return true
 }
 
-// beginsWithLabel reports whether a line's first URL starts a cell and follows a non-empty cell.
+// beginsWithLabel reports whether the first URL on a line is at the start of a cell and is preceded by a non-empty
+// cell.
 func beginsWithLabel(text string) bool {
 	before, _, found := strings.Cut(text, "://")
 	i := strings.LastIndexAny(before, "\t,;")
@@ -217,9 +219,9 @@ func (p *lineParser) line(n int, text string) error {
 // maxCells limits the number of cells per row. Each takes about 100 bytes of memory.
 const maxCells = 1 << 20
 
-// joinedCells matches a line that is probably a row such as URL,NAME: the separator is followed by a second URL,
-// follows a file extension, or is in the query and precedes a file name. Such a line cannot be split safely, because
-// /a.js,b.js is also a valid URL.
+// joinedCells matches a line that is probably a row of several cells, such as URL,NAME. It looks for a comma or
+// semicolon that precedes a second URL, follows a file extension, or appears in the query before a file name. Such a
+// line cannot be split safely, because /a.js,b.js is also a valid URL path.
 var joinedCells = sync.OnceValue(func() *regexp.Regexp {
 	const extension = `\.[[:alpha:]][[:alnum:]]{0,6}`
 	return regexp.MustCompile(`^[^?]*[,;] ?"?\w+://|^[^?]*` + extension + `[,;][^=?]*$|\?.*[,;][^=&]*` + extension + `"?$`)
@@ -268,8 +270,9 @@ func (p *lineParser) checksumFields(text string) []field {
 	}
 }
 
-// checkGuessedName warns if a space-separated file name may really be part of the URL. In "/pub/Reports /a.pdf" it
-// would even be an absolute path, so an absolute name must start with an existing folder.
+// checkGuessedName checks a line of the form "URL NAME", which could also be a single URL that contains a space. It
+// warns if that is plausible. The rest of such a URL can even look like an absolute path, as in "/pub/Reports /a.pdf",
+// so an absolute name is an error unless its top-level folder exists.
 func (p *lineParser) checkGuessedName(source, name string) error {
 	if !strings.Contains(source, "?") && strings.Contains(place.FileName(source), ".") {
 		return nil
@@ -330,7 +333,8 @@ const (
 	maxHeading = 4 << 20
 )
 
-// hasAddress reports whether the first word of any cell has a slash.
+// hasAddress reports whether a line appears to contain a URL or path, that is, whether the first word of any cell has a
+// slash.
 func hasAddress(line string) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(separators, r) }), func(cell string) bool {
 		word, _, _ := strings.Cut(strings.TrimLeft(cell, "-*• "), " ")
@@ -360,7 +364,7 @@ func (p *lineParser) heading(text string) bool {
 	return best != nil
 }
 
-// namesColumns reports whether cells are the names of columns and not paths.
+// namesColumns reports whether cells look like column names rather than paths.
 func (p *lineParser) namesColumns(cells []string) bool {
 	return slices.ContainsFunc(cells, p.isURLColumn) || slices.ContainsFunc(cells, func(cell string) bool {
 		name := p.nameOf(cell)
@@ -466,7 +470,7 @@ func isOption(text string) bool {
 	return found && strings.Trim(key, "abcdefghijklmnopqrstuvwxyz-") == "" && !strings.Contains(text, "\t")
 }
 
-// option applies an option in the syntax of aria2 to the last entry.
+// option applies an aria2-style option line to the last entry.
 func (p *lineParser) option(text string) error {
 	if p.row == 0 {
 		return errors.New("option appears before the first URL")

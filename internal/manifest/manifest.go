@@ -20,7 +20,7 @@ import (
 type Entry struct {
 	// Line is the 1-based line number where the entry starts, or its position in a JSON or XML document.
 	Line int
-	// URL and Mirrors have the same content.
+	// URL is the file's primary source, and Mirrors are alternative URLs for the same content.
 	URL     string
 	Mirrors []string
 	// Dest is the destination name or path, relative to the folder Dir.
@@ -28,15 +28,15 @@ type Entry struct {
 	// Checksums holds all digests listed for the file.
 	Checksums content.Checksums
 	Headers   []string
-	// Size is in bytes, 0 if it is not known.
+	// Size is the file size in bytes, or 0 if unknown.
 	Size int64
 }
 
 // List is a parsed download list.
 type List struct {
 	Entries []Entry
-	// Warnings has one message for each field that is ignored although the list's author may expect
-	// it to be used. The messages do not contain the values of fields.
+	// Warnings has a message for each ignored field that the list's author may have expected to be used. The messages
+	// never include field values.
 	Warnings []string
 	// Metalink reports whether the list is a Metalink document.
 	Metalink bool
@@ -54,7 +54,7 @@ type InvalidLine struct {
 
 // Options configures list parsing.
 type Options struct {
-	// Base is the URL that relative URLs are resolved against, "" for none.
+	// Base is the URL against which relative URLs are resolved. It may be empty.
 	Base string
 	// MaxBytes limits the size of the text that [Read] accepts, and of a list after decompression.
 	MaxBytes int64
@@ -136,22 +136,24 @@ type builder struct {
 	base    *url.URL
 	// names caches [parseName].
 	names map[string]fieldName
-	// unreadableSize is set if a size in the list is not a plain number of bytes. The other sizes
-	// may then not be in bytes either.
+	// unreadableSize is set if any size in the list is not a plain number of bytes, which suggests that the other sizes
+	// may not be in bytes either.
 	unreadableSize bool
 	// hasSizes is set if any entry has a size. Sizes are not final until the whole list is parsed.
 	hasSizes bool
-	// hasSkipped is set once a row without files is seen, and hasChosen once a row has a URL in [Options.URLColumn].
+	// hasSkipped is set once a row has been skipped because it lists no files. hasChosen is set once a row has had a
+	// URL in [Options.URLColumn].
 	hasSkipped, hasChosen bool
-	// baseHasName is set if the base URL does not end in a slash. It is cleared after the first warning about that.
+	// baseHasName is set if the base URL does not end in a slash, in which case relative URLs replace its last element.
+	// It is cleared once the user has been warned about that.
 	baseHasName bool
 }
 
 // partSize is the minimum batch size for [Options.Take].
 const partSize = 1024
 
-// handOver passes the entries to [Options.Take] once there is a full batch. No more options may be applied to them
-// afterwards.
+// handOver passes the collected entries to [Options.Take] once there is a full batch. The entries must be complete,
+// since option lines can no longer be applied to them afterward.
 func (b *builder) handOver() {
 	if b.options.Take != nil && len(b.Entries) >= partSize && !b.hasSizes {
 		b.options.Take(List{Entries: b.Entries})
@@ -159,7 +161,7 @@ func (b *builder) handOver() {
 	}
 }
 
-// maxWarnings bounds the number of warnings of a list.
+// maxWarnings is the maximum number of warnings reported for a list.
 const maxWarnings = 20
 
 func (b *builder) warn(format string, args ...any) {
@@ -196,7 +198,7 @@ func locate(err error, unit string, n int) error {
 	return fmt.Errorf("%s %d: %w", unit, n, err)
 }
 
-// isSource reports whether s is a network URL, which any list may use as a source.
+// isSource reports whether s is a network URL. Such URLs are allowed as sources in every kind of list.
 func isSource(s string) bool { return place.SchemeOf(s).OverNetwork() }
 
 // onServer reports whether s is the URL of a file on a server.

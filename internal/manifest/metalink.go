@@ -26,7 +26,7 @@ type metalinkFile struct {
 	Hashes3 []metalinkHash `xml:"verification>hash"`
 	URLs    []metalinkURL  `xml:"url"`
 	URLs3   []metalinkURL  `xml:"resources>url"`
-	// Pieces have hashes of parts of the file.
+	// Pieces holds the elements with hashes of individual chunks of the file.
 	Pieces  []struct{} `xml:"pieces"`
 	Pieces3 []struct{} `xml:"verification>pieces"`
 }
@@ -37,10 +37,11 @@ type metalinkHash struct {
 }
 
 type metalinkURL struct {
-	// Priority is from version 4, and 1 is best. Preference is from version 3, and 100 is best.
+	// Priority is used in Metalink version 4, where 1 is the most preferred. Preference is used in version 3, where 100
+	// is the most preferred.
 	Priority   int `xml:"priority,attr"`
 	Preference int `xml:"preference,attr"`
-	// Type, of version 3, is "bittorrent" for the URL of a torrent file.
+	// Type is used only in Metalink version 3. It is "bittorrent" if the URL points to a torrent file.
 	Type string `xml:"type,attr"`
 	URL  string `xml:",chardata"`
 }
@@ -106,7 +107,7 @@ func (f *metalinkFile) bestURLs() []string {
 	return urls[:min(len(urls), 1+request.MaxMirrors)]
 }
 
-// addHashes adds the hashes of a file to its entry, and warns if it has only unusable ones.
+// addHashes adds a file's hashes to its entry, and warns if none of them is usable.
 func (b *builder) addHashes(e *Entry, f *metalinkFile) error {
 	var unused []string
 	for _, h := range slices.Concat(f.Hashes, f.Hashes3) {

@@ -17,24 +17,24 @@ const (
 	roleMirror
 	roleDest
 	roleDigest
-	// roleAlgorithm names the algorithm of another field, as "checksum_type" does.
+	// roleAlgorithm marks a field such as "checksum_type" that names the digest algorithm of another field.
 	roleAlgorithm
 	roleSize
-	// roleOption marks a field that is named like an option. Only an indented line can set an
-	// option.
+	// roleOption marks a field that has the name of an option. Such a field cannot set the option; only an indented
+	// line can.
 	roleOption
 )
 
 // fieldName is a parsed column or JSON member name.
 type fieldName struct {
-	// subject is the rest of the name, which identifies the file, such as "fastq" in "FASTQ_MD5".
-	// It is "" in names such as "md5sum" and "file_md5".
+	// subject is the part of the name that identifies which file the field describes, such as "fastq" in "FASTQ_MD5".
+	// It is "" for names such as "md5sum" and "file_md5".
 	subject string
 	// algorithm is the digest algorithm in the name, "" for none. It may be unsupported.
 	algorithm string
 	role      role
-	// chosen marks [Options.URLColumn]. alternative is set if its name suggests the row's main file, such as "mirror"
-	// or "download_url".
+	// chosen is set for the field selected by [Options.URLColumn]. alternative is set if that field's name, such as
+	// "mirror" or "download_url", suggests that it is another URL for the row's main file.
 	chosen, alternative bool
 }
 
@@ -49,7 +49,7 @@ var (
 	digestWords    = []string{"checksum", "checksums", "hash", "hashes", "digest", "digests", "shasum", "integrity", "sri"}
 	algorithmWords = []string{"type", "algorithm", "algo", "alg", "method", "function", "name"}
 	sizeWords      = []string{"size", "bytes"}
-	// neutralWords do not identify a file.
+	// neutralWords are words in a field name that do not indicate which file the field describes.
 	neutralWords = []string{
 		"file", "download", "source", "content", "data", "object", "asset", "artifact", "of", "the", "in",
 		"check", "sum", "sums", "value", "hex", "base64", "b64", "expected", "computed", "supplied",
@@ -58,7 +58,7 @@ var (
 )
 
 var (
-	// algorithmName matches the digest algorithms that lists use, in words separated by spaces.
+	// algorithmName matches the name of a digest algorithm in a string of space-separated words.
 	algorithmName = lazyregexp.New(`sha ?3 ?(?:224|256|384|512)|sha ?512 ?(?:224|256)|sha ?(?:2 )?(?:224|256|384|512|1)|md ?5|` +
 		`\b(?:md[24]|blake ?[23][bs]?(?: ?\d{3})?|b[23]sum|cksum|crc ?(?:32 ?c?|64 ?(?:nvme)?)?|adler ?32|xxh(?:ash)?\d*|` +
 		`(?:ripemd|rmd) ?\d+|whirlpool|streebog ?\d*|sm3|ed2k|btih|e ?tag)\b`)

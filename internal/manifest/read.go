@@ -17,21 +17,22 @@ import (
 )
 
 const (
-	// maxEntry bounds a line, or an entry of a document, in bytes.
+	// maxEntry is the maximum size in bytes of a line or of a single entry in a document.
 	maxEntry = 16 << 20
 	// maxXMLText is the length in bytes at which XML text is truncated. The result is still too long to be a valid URL.
 	maxXMLText = 1 << 20
-	// overlongValue replaces a JSON value larger than maxEntry.
+	// overlongValue is the placeholder that [Read] substitutes for a JSON value larger than maxEntry, so that [Parse]
+	// can reject the entry.
 	overlongValue = `"\u0000overlong"`
-	// lookahead is how many bytes of a JSON value are searched for a URL. headSize is how many are used to detect the
-	// format.
+	// lookahead is the number of bytes of a JSON value that are searched for a URL. headSize is the number of bytes of
+	// input used to detect the format.
 	lookahead = 4 << 10
 	headSize  = 64 << 10
 	// checkInterval is the number of bytes between calls to [Read]'s check function.
 	checkInterval = 4 << 20
 )
 
-// errOverlong is the error for a line or an entry above maxEntry.
+// errOverlong is returned for a line or entry longer than maxEntry.
 func errOverlong(what string) error {
 	return errcode.Errorf(errcode.URLTooLong, "%s must be at most %d bytes", what, maxEntry)
 }
@@ -75,7 +76,7 @@ type reader struct {
 	in    *bufio.Reader
 	text  []byte
 	check func() error
-	// failed is a read error. refused is any other reason to stop.
+	// failed is the error from reading the input. refused is any other error that stopped the read.
 	failed, refused error
 }
 
@@ -91,7 +92,8 @@ func (r *reader) peek() []byte {
 	return ahead
 }
 
-// keep appends the next bytes to the text.
+// keep consumes the peeked bytes in next and appends them to the text. It calls r.check after every checkInterval
+// bytes.
 func (r *reader) keep(next []byte) {
 	if len(r.text)%checkInterval+len(next) >= checkInterval {
 		r.refused = r.check()
@@ -100,8 +102,8 @@ func (r *reader) keep(next []byte) {
 	_, _ = r.in.Discard(len(next)) // cannot fail: already buffered
 }
 
-// copyPart copies input until the callback end, which sees each byte once, returns an offset. After more than limit
-// bytes, it discards the rest and returns true.
+// copyPart copies input until the end callback returns a non-negative offset. The callback sees each byte exactly once.
+// If the part is longer than limit bytes, copyPart discards the rest of it and returns true.
 func (r *reader) copyPart(limit int, end func(next []byte) int) (cut bool) {
 	start := len(r.text)
 	for n := -1; n < 0 && len(r.peek()) > 0; {
@@ -130,7 +132,8 @@ func (r *reader) copyThrough(chars string, limit int) {
 	}
 }
 
-// copyXML truncates oversized text, and rejects an entry that is oversized because it has too many elements.
+// copyXML copies an XML list, truncating oversized text. It rejects an entry that is too large because it has too many
+// elements.
 func (r *reader) copyXML() {
 	for entry := 0; len(r.peek()) > 0; r.copyThrough(`<>"`, maxXMLText) {
 		if bytes.HasPrefix(r.peek(), []byte("file")) || bytes.HasPrefix(r.peek(), []byte("uri")) {
@@ -141,8 +144,9 @@ func (r *reader) copyXML() {
 	}
 }
 
-// copyJSON replaces oversized values with overlongValue. The list itself may be any length, so the limit applies to its
-// elements. A member is treated as the list if it has a known name or starts with URLs.
+// copyJSON copies a JSON list, replacing oversized values with overlongValue. The array of files may be any length, so
+// the limit applies to its elements instead. A member is assumed to be that array if it has a known name or there is a
+// URL near its start.
 func (r *reader) copyJSON(urlColumn string) {
 	chosen, _, _ := strings.Cut(urlColumn, ".")
 	names := append([]string{chosen}, listMembers...)

@@ -8,7 +8,7 @@ import (
 	"godwit/internal/panics"
 )
 
-// ackChecks is how many times per stall timeout a socket's ACK timeout is updated.
+// ackChecks is the number of times that a socket's ACK timeout is updated during each stall timeout period.
 const ackChecks = 4
 
 // watchAcks makes the kernel close the connection if the server does not acknowledge a request or its content within

@@ -16,8 +16,9 @@ func setAckTimeout(fd int, timeout time.Duration, awaitsResponse bool) {
 	if err != nil {
 		return
 	}
-	// A socket that lost its local address sends probes instead of retransmissions. A single unacknowledged probe may
-	// still be in flight.
+	// Set the timeout only while the server is failing to acknowledge data. That normally shows as retransmissions, but
+	// a socket that has lost its local address sends probes instead. Require more than one unacknowledged probe,
+	// because a single one may simply be in flight.
 	probesLost := info.Probes > 1 && (info.Notsent_bytes > 0 || awaitsResponse)
 	if info.Retransmits == 0 && !probesLost {
 		timeout = 0

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// addressMemory is how long a failed address is tried last. It outlasts several response timeouts, so that
-	// retries reach the third and fourth address of a name too.
+	// addressMemory is how long an address that failed is tried after all others. It is longer than several response
+	// timeouts, so that retries also reach a host's third and fourth addresses.
 	addressMemory = time.Hour
 	// maxFailedAddresses is how many failed addresses are remembered.
 	maxFailedAddresses = 1024

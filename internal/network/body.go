@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Cancellation causes for an exchange that times out or is closed.
+// Cancellation causes for a request that times out or is closed.
 var (
 	ErrStall    = errors.New("timed out waiting for data")
 	ErrNoAnswer = errors.New("timed out waiting for a response")
@@ -39,7 +39,7 @@ type body struct {
 	got    int64
 }
 
-// Body returns the body of the response, which has length bytes. The body may be an [OpenEnded].
+// Body returns the response body, given its expected length in bytes. The result may implement [OpenEnded].
 func (x *Exchange) Body(length int64, c Config) io.ReadCloser {
 	b := &body{
 		x:          x,
@@ -82,7 +82,7 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, b.err
 }
 
-// watch performs one read, which a watchdog cancels if it stalls.
+// watch performs one read with the stall timer running, and records its size and duration for the minimum rate check.
 func (b *body) watch(p []byte) (int, error) {
 	b.stall.Reset(b.stallAfter)
 	start := time.Now()
@@ -93,7 +93,7 @@ func (b *body) watch(p []byte) (int, error) {
 	return n, err
 }
 
-// tooSlow checks the rate when the current window is complete.
+// tooSlow checks the transfer rate against the minimum at the end of each measurement period.
 func (b *body) tooSlow() error {
 	if b.waited < b.window {
 		return nil
@@ -107,8 +107,8 @@ func (b *body) tooSlow() error {
 	return &errcode.Error{Code: errcode.Slow, Message: "server is sending too slowly"}
 }
 
-// end checks that nothing follows the last byte. With a Content-Length, the transport has already
-// ended the body.
+// end verifies that the body has no data beyond its expected length. If the response has a Content-Length, the
+// transport already enforces this.
 func (b *body) end() error {
 	var one [1]byte
 	n, err := b.watch(one[:])

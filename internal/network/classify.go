@@ -81,7 +81,8 @@ func (f failure) classify() *errcode.Error {
 	return fail(errcode.Reset, "connection to "+peer+" was lost")
 }
 
-// peer describes the host that failed, which is the proxy if the connection to it could not be opened.
+// peer returns a description of the host that failed. If the connection to the proxy could not be opened, that is the
+// proxy.
 func (f failure) peer() string {
 	var op *net.OpError
 	if f.proxy != "" && errors.As(f.err, &op) && (op.Op == "dial" || op.Op == "proxyconnect") {
@@ -152,7 +153,7 @@ func certificateError(err error, peer string) *errcode.Error {
 	return &errcode.Error{Code: errcode.TLSVerify, Message: message}
 }
 
-// isPlainHTTP reports whether a server has replied to a TLS handshake with an HTTP response.
+// isPlainHTTP reports whether the server replied to a TLS handshake with a plain HTTP response.
 func isPlainHTTP(err error) bool {
 	header, ok := errors.AsType[tls.RecordHeaderError](err)
 	return (ok && string(header.RecordHeader[:]) == "HTTP/") || errors.Is(err, http.ErrSchemeMismatch)
@@ -169,8 +170,8 @@ func isConnect(err error) bool {
 		errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// violation describes the defect of an invalid response, and returns "" for any other error.
-// Package net/http has no types for these errors.
+// violation describes what is wrong with a malformed HTTP response, or returns "" for any other error. Package net/http
+// does not export types for these errors.
 func violation(err error) string {
 	if invalid, ok := errors.AsType[*framing.Error](err); ok {
 		return invalid.Reason

@@ -16,8 +16,8 @@ type OpenEnded interface {
 	Confirmed() bool
 }
 
-// underTLS is the connection below a TLS client. Package crypto/tls returns io.EOF with and without
-// close_notify, but reads to the end of this connection only if the alert is missing.
+// underTLS wraps the raw connection beneath a TLS client in order to detect a missing close_notify alert. Package
+// crypto/tls returns io.EOF either way, but it reads the raw connection to EOF only if the alert is missing.
 type underTLS struct {
 	net.Conn
 	ended atomic.Bool

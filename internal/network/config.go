@@ -30,14 +30,15 @@ const (
 	defaultIdlePerHost   = 256
 	defaultReadBuffer    = 16 << 10
 
-	// One idle connection is allowed per filesPerIdle file descriptors of the process's limit, up to mostIdle.
+	// One idle connection is allowed for every filesPerIdle descriptors in the process's open file limit, up to a
+	// maximum of mostIdle.
 	filesPerIdle = 8
 	mostIdle     = 1024
 	// expectTimeout is how long a request waits for "100 Continue" before it sends its content.
 	expectTimeout = 5 * time.Second
 	maxAddresses  = 16 // maximum number of addresses tried per host name
-	// maxDrain (in bytes) and drainTimeout limit how much of a body is read only to reuse its
-	// connection.
+	// maxDrain and drainTimeout limit the bytes and time spent reading the rest of a body just so that its connection
+	// can be reused.
 	maxDrain     = 32 << 10
 	drainTimeout = time.Second
 	// fallbackDelay is how long a dial to one address may take before the next address is tried in
@@ -58,14 +59,13 @@ type Config struct {
 	// that resolve the same everywhere. To restrict all other names, and to prevent DNS rebinding,
 	// the proxy needs its own policy.
 	Network place.Network
-	// RootCAs are the trusted CAs, nil for the system's CAs.
+	// RootCAs holds the trusted CAs. If it is nil, the system's CAs are used.
 	RootCAs *x509.CertPool
 	// Login returns the user's credentials for a mirror's or redirect target's host. It may be nil.
 	Login func(host string) (name, password string, ok bool)
-	// Cookies holds a command's cookies for its downloads from http:// and https:// URLs; nil for
-	// none.
+	// Cookies holds the cookies to send with a command's HTTP and HTTPS downloads. It may be nil.
 	Cookies *cookies.Jar
-	// UserAgent is sent unless the user's headers have one. Default "godwit".
+	// UserAgent is sent unless the user supplied a User-Agent header. The default is "godwit".
 	UserAgent string
 
 	ConnectTimeout time.Duration // per address, default 30 s
@@ -74,16 +74,16 @@ type Config struct {
 	StallTimeout   time.Duration // without body data or an ACK, default 60 s
 	IdleTimeout    time.Duration // for idle connections, default 90 s
 
-	// MinRate is in bytes per second, measured over RateWindow of reading. The default is 1 KiB/s
-	// over 60 s; a negative value disables the check.
+	// MinRate is the minimum transfer rate in bytes per second, measured over RateWindow of time spent reading. The
+	// default is 1 KiB/s over 60 s; a negative value disables the check.
 	MinRate    int64
 	RateWindow time.Duration
-	// MaxHeaderBytes bounds a response header, default 256 KiB.
+	// MaxHeaderBytes limits the size of a response header. The default is 256 KiB.
 	MaxHeaderBytes int64
-	// MaxRedirects limits the redirects of one Open. The default is 50; a negative value allows
-	// none.
+	// MaxRedirects is the maximum number of redirects followed by a single call to Open. The default is 50; a negative
+	// value disables redirects.
 	MaxRedirects int
-	// MaxIdlePerHost is how many idle connections are kept for a host, default 256.
+	// MaxIdlePerHost is the maximum number of idle connections kept per host. The default is 256.
 	MaxIdlePerHost int
 	// OpenFiles is the process's open file limit, or 0 if unknown.
 	OpenFiles int64
@@ -91,9 +91,10 @@ type Config struct {
 	// least this size bypass the buffer, so a larger buffer costs memory without benefit.
 	ReadBuffer int
 
-	// Lookup resolves a name, nil for the system's resolver.
+	// Lookup resolves a host name. If it is nil, the system's resolver is used.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
-	// Dial connects to one address that was resolved and checked; nil for TCP.
+	// Dial connects to an address that has already been resolved and checked against the policy. If it is nil, a plain
+	// TCP connection is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Route returns nil if this machine has a working route to an address, and otherwise the reason. If Route is nil,
 	// the system's routing table is used, or an empty one if Dial is set.
@@ -101,10 +102,10 @@ type Config struct {
 	// Observer, if not nil, is notified of each connection to a server.
 	Observer Observer
 
-	// OneRequest closes each connection after its request.
+	// OneRequest disables connection reuse, so that each connection is closed after a single request.
 	OneRequest bool
 
-	// proxyLogins tracks the logins at proxies. Copies of a Config share it, so that it covers all protocols.
+	// proxyLogins tracks authentication with proxies. Copies of a Config share it, so that it covers all protocols.
 	proxyLogins *Logins
 	// failed holds the recently failed addresses. Copies of a Config share it.
 	failed *failedAddresses

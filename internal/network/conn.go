@@ -23,8 +23,8 @@ type endConn struct {
 	net.Conn
 	stallAfter time.Duration
 	written    atomic.Int64
-	// deadline is set if a caller has set a write deadline. broken is set if a write failed, so TLS
-	// need not send its closing alert.
+	// deadline is true if a caller has set a write deadline. broken is true if a write has failed, in which case TLS
+	// need not send its close_notify alert.
 	deadline, broken atomic.Bool
 	over             chan struct{} // closed when nothing more can be read
 	once             sync.Once
@@ -34,11 +34,12 @@ type endConn struct {
 	address netip.Addr
 	failed  *failedAddresses
 	opened  time.Time
-	// ctx is the current HTTP request's context, or the dial's for other protocols. Close checks its cause for a
-	// timeout. It is nil for an idle HTTP connection, because it would keep the request body in memory.
+	// ctx is the context of the current HTTP request or, for other protocols, of the dial. Close checks whether it was
+	// canceled by a timeout. It is nil while an HTTP connection is idle, so that it does not keep the last request's
+	// body in memory.
 	ctx atomic.Pointer[context.Context]
-	// awaitsResponse is set between an HTTP request and its response header. unavailableSince is the start of the
-	// current run of 503 responses, or nil.
+	// awaitsResponse is set from the start of an HTTP request until its response header arrives. unavailableSince is
+	// the time since which every response has had status 503, or nil.
 	awaitsResponse   atomic.Bool
 	unavailableSince atomic.Pointer[time.Time]
 	// ackTimer is nil unless the connection is a socket.
@@ -93,7 +94,7 @@ func (c *endConn) Write(p []byte) (int, error) {
 func (c *endConn) write(p []byte) (n int, err error) {
 	for {
 		if !c.deadline.Load() {
-			// This fails only on a closed connection, where the write fails too.
+			// Ignore the error. It occurs only if the connection is closed, in which case the write fails too.
 			_ = c.Conn.SetWriteDeadline(time.Now().Add(c.stallAfter))
 		}
 		once, err := c.Conn.Write(p[n:])
@@ -158,8 +159,8 @@ func Socket(c net.Conn) net.Conn {
 	return c
 }
 
-// innermost returns c, or the connection under c's TLS layer, as an endConn. It returns nil if
-// there is none.
+// innermost unwraps c, for example by removing its TLS layer, until it finds an *endConn. It returns nil if there is
+// none.
 func innermost(c net.Conn) *endConn {
 	for {
 		switch x := c.(type) {

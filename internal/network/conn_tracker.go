@@ -22,7 +22,8 @@ const (
 type connTracker struct {
 	request *http.Request
 	began   time.Time
-	// ctx is the context of the request. Its address identifies the request in [endConn.ctx].
+	// ctx is the request's context. The connection stores a pointer to this field in [endConn.ctx], which also shows
+	// which request is using it.
 	ctx context.Context
 	// dialed is the last connection opened for the request. used is the one that carries the request, which differs if
 	// another connection became idle first.
@@ -54,8 +55,9 @@ func (t *connTracker) gotConn(info httptrace.GotConnInfo) {
 	if !info.Reused || !c.failed.lastFailure(c.address).After(c.opened) {
 		return
 	}
-	// The address failed after the connection was opened. net/http retries reads on another connection, but not all
-	// writes, so a write uses the connection one last time.
+	// The server's address was marked as failed after this connection was opened, so stop using the connection. For a
+	// read, close it now, and net/http retries on another one. Writes are not always retried, so let a write use it one
+	// last time.
 	if isRead(t.request) {
 		_ = c.Close()
 	} else {

@@ -13,7 +13,7 @@ import (
 const (
 	// maxCached is the maximum number of entries in a digestCache.
 	maxCached = 1024
-	// maxRepeats limits the retries of a request if the server reports every nonce as stale.
+	// maxRepeats limits how often a request is retried if the server reports every nonce as stale.
 	maxRepeats = 4
 )
 
@@ -55,11 +55,11 @@ func (c *digestCache) put(r digestRequest, n *nonce) {
 type digestLogin struct {
 	cache   *digestCache
 	request digestRequest
-	// nonce is nil for Basic.
+	// nonce is nil if Basic authentication is used.
 	nonce   *nonce
 	repeats int
-	// answered is set if an attempt has used a nonce that the server sent in response to this same
-	// request.
+	// answered is set once the request has been retried with a fresh nonce from the server's challenge, rather than
+	// with a cached one.
 	answered bool
 }
 

@@ -50,8 +50,8 @@ func cutToken(s string) (token, rest string) {
 	return s[:len(s)-len(rest)], rest
 }
 
-// cutValue cuts a quoted string, or the text up to a comma or a space, because servers omit the
-// quotes around Base64.
+// cutValue cuts a parameter value, which is either a quoted string or the text up to the next comma or space. Unquoted
+// values are parsed leniently because servers omit the quotes around Base64.
 func cutValue(s string) (value, rest string) {
 	if !strings.HasPrefix(s, `"`) {
 		end := strings.IndexAny(s, ", \t")

@@ -21,21 +21,20 @@ type Policy struct {
 	named bool
 	allow []netip.Prefix
 	self  []netip.AddrPort
-	// port is allowed in addition to the ports of web servers, 0 for none. allPorts allows every
-	// port.
+	// port, if not 0, is allowed in addition to the web server ports. allPorts allows every port.
 	port     uint16
 	allPorts bool
 }
 
-// For returns the policy for URLs of a scheme, which also allows the scheme's own port.
+// For returns a copy of p for URLs with the given scheme. The copy also allows the scheme's default port.
 func (p Policy) For(scheme string) Policy {
 	s := place.SchemeNamed(scheme)
 	p.port = uint16(cmp.Or(s.PlainPort, s.Port))
 	return p
 }
 
-// AnyPort returns the policy for connections that send nothing that a service could interpret as a
-// command.
+// AnyPort returns a copy of p that allows all ports. It is safe only for connections that send nothing a service could
+// interpret as a command.
 func (p Policy) AnyPort() Policy {
 	p.allPorts = true
 	return p
@@ -66,11 +65,12 @@ func ServerPolicy(allow []netip.Prefix, self []netip.AddrPort) Policy {
 	return p
 }
 
-// Allowing returns a server policy with p's listeners and a different set of allowed networks.
+// Allowing returns a server policy with allow as its list of allowed networks. Only the node's own listening addresses
+// are carried over from p.
 func (p Policy) Allowing(allow []netip.Prefix) Policy { return ServerPolicy(allow, p.self) }
 
-// deniedPort reports whether a port belongs to a service that holds a cluster's secrets, or that
-// accepts text commands, which a request could forge.
+// deniedPort reports whether a port belongs to a service that holds cluster secrets or that accepts text commands,
+// which a crafted request could inject.
 func deniedPort(port uint16) bool {
 	switch port {
 	case 0, 1, 7, 9, 11, 13, 15, 17, 19, 20, 21, 22, 23, 25, 37, 42, 43, 53, 69, 79, // classic Internet services
@@ -137,10 +137,10 @@ func isOwnAddress(a netip.Addr) bool {
 	})
 }
 
-// CheckURL rejects an http or https URL early if the URL alone shows a denied target: a literal
-// address in any notation, or a name that always means this machine or its metadata service. A URL
-// that passes is checked again at every dial, after resolution. The errors are *errcode.Error,
-// either from [place.NormalizeURL] or egress.denied.
+// CheckURL rejects an http or https URL if it is clear without a DNS lookup that its target is denied, because the host
+// is a literal address in any notation or a name that always refers to this machine or its metadata service. A URL that
+// passes is checked again on every dial, after its name is resolved. Errors are of type *errcode.Error, and either come
+// from [place.NormalizeURL] or have the code egress.denied.
 func (p Policy) CheckURL(raw string) error {
 	u, e := ParseURL(raw)
 	if e != nil {
@@ -195,7 +195,7 @@ func (p Policy) Check(u *url.URL, proxied bool) error {
 	}
 	switch {
 	case p.named && proxied:
-		// The resolved address will never be checked locally.
+		// The proxy resolves the name, so there is no way to check that its address is allowed.
 		return p.needsHTTPS(u.Host)
 	case host == "localhost" || strings.HasSuffix(host, ".localhost"):
 		return at(netip.AddrFrom4([4]byte{127, 0, 0, 1}))

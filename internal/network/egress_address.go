@@ -19,7 +19,7 @@ const (
 	classMetadata    addressClass = "a cloud metadata"
 )
 
-// classified is an address block from the special-purpose registries.
+// classified is an address block from the IANA special-purpose address registries, along with its class.
 type classified struct {
 	prefix netip.Prefix
 	class  addressClass
@@ -93,8 +93,8 @@ func classifyAddress(a netip.Addr) addressClass {
 			return b.class
 		}
 	}
-	// Only 2000::/3 is assigned. An address in 64:ff9b::/96 was already replaced by its embedded
-	// address.
+	// Only 2000::/3 is assigned for global unicast. NAT64 addresses in 64:ff9b::/96 do not get here, because they were
+	// already replaced by their embedded IPv4 address.
 	if a.Is6() && a.As16()[0]>>5 != 1 {
 		return classReserved
 	}

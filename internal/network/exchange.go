@@ -32,9 +32,9 @@ type Exchange struct {
 	isHEAD   atomic.Bool
 	// pass is nil unless the request was admitted by a host limiter.
 	pass atomic.Pointer[hostgate.Pass]
-	// The transport's goroutines set the following fields. handshakeFailed is set if a TLS
-	// handshake failed. conn is the connection in use. before is the number of bytes written to
-	// conn before this request.
+	// The following fields are set by the transport's goroutines. handshakeFailed reports whether a TLS handshake
+	// failed. conn is the connection in use, and before is the number of bytes that had been written to it when the
+	// request began.
 	handshakeFailed atomic.Bool
 	conn            atomic.Pointer[endConn]
 	before          atomic.Int64
@@ -44,8 +44,8 @@ type Exchange struct {
 	Informed func(status int, header http.Header)
 	// TooSlow, if not nil, is called when the body is aborted because it stalled or is too slow.
 	TooSlow func()
-	// most is the response timeout, measured from when the whole request was sent, or 0 for no limit. silence is its
-	// timer.
+	// most is the response timeout, measured from when the request has been fully sent, or 0 for no limit. silence is
+	// the timer that enforces it.
 	most           time.Duration
 	silence        *time.Timer
 	sent, answered atomic.Bool
@@ -91,7 +91,7 @@ func (x *Exchange) Cancel(cause error) {
 
 type exchangeKey struct{}
 
-// passOf returns the pass of the request that triggered a dial, or nil.
+// passOf returns the host limiter's permit for the request that triggered a dial, or nil if there is none.
 func passOf(ctx context.Context) *hostgate.Pass {
 	if x, ok := ctx.Value(exchangeKey{}).(*Exchange); ok {
 		return x.pass.Load()
@@ -99,8 +99,8 @@ func passOf(ctx context.Context) *hostgate.Pass {
 	return nil
 }
 
-// Enter waits for the host limiter, if the context has one. The request is released at the end of its response or by
-// Cancel.
+// Enter blocks until the context's host limiter, if any, admits the request. The limiter slot is released when the
+// response ends or Cancel is called.
 func (x *Exchange) Enter(u *url.URL) error {
 	pass, err := hostgate.Enter(x.Context, hostgate.Request{Host: hostlimit.Key(x.host), Subject: u.RequestURI()})
 	if err != nil {
@@ -116,8 +116,9 @@ func (x *Exchange) Enter(u *url.URL) error {
 	return nil
 }
 
-// Result returns the pass and status for [hostgate.RepeatForbidden]. A 403 is final if the server has not yet accepted
-// the password.
+// Result returns the host limiter's permit and the HTTP status, from which [hostgate.RepeatForbidden] decides whether
+// to retry. If a password that the server has never accepted gets a 403, the permit is nil, so that a possibly wrong
+// password is not sent again.
 func (x *Exchange) Result() (_ *hostgate.Pass, status int) {
 	status = x.Response.StatusCode
 	if status == http.StatusForbidden && isUnverified(x.Context) {
@@ -126,8 +127,8 @@ func (x *Exchange) Result() (_ *hostgate.Pass, status int) {
 	return x.pass.Load(), status
 }
 
-// Expect sets a response timeout. The exchange is canceled if the server does not respond within most after the whole
-// request was sent. An informational response restarts the timeout.
+// Expect sets the response timeout. The exchange is canceled if the server does not respond within that time after the
+// request is fully sent. An informational (1xx) response restarts the timer.
 func (x *Exchange) Expect(most time.Duration) {
 	x.most = most
 	x.silence = time.AfterFunc(most, panics.Guard(x.Context, func() {
@@ -192,7 +193,8 @@ func (x *Exchange) Discard() {
 	x.Cancel(nil)
 }
 
-// drain reads the remaining left bytes, if they are few and arrive promptly.
+// drain discards the rest of the response body, provided that it is short and arrives promptly. left is the number of
+// unread bytes.
 func (x *Exchange) drain(left int64) {
 	if left < 0 || left > maxDrain {
 		return

@@ -40,7 +40,8 @@ func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request
 	return response, nil
 }
 
-// followBody returns a request whose body is tracked by its context's outflow meter. The returned flow may be nil.
+// followBody returns a copy of r that reports upload progress to the outflow.Meter in its context. If the body is empty
+// or of unknown length, or if there is no meter, it returns r and a nil flow.
 func followBody(r *http.Request) (*http.Request, *outflow.Flow) {
 	if r.ContentLength <= 0 {
 		return r, nil
@@ -53,7 +54,8 @@ func followBody(r *http.Request) (*http.Request, *outflow.Flow) {
 	return r.WithContext(httptrace.WithClientTrace(r.Context(), trace)), flow
 }
 
-// acceptsBody reports whether a status means that the server kept the body. Google confirms a chunk with 308.
+// acceptsBody reports whether an HTTP status indicates that the server accepted the request body. This includes 308,
+// which Google uses to acknowledge an upload chunk.
 func acceptsBody(status int) bool { return status/100 == 2 || status == http.StatusPermanentRedirect }
 
 func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }

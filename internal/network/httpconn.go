@@ -22,7 +22,7 @@ type httpDialer struct {
 	turns *turns
 }
 
-// dialPlain connects for an http:// URL: to its server, or to the proxy that forwards the requests.
+// dialPlain opens a connection for an http:// URL, either to the server or to the proxy that forwards its requests.
 func (d *httpDialer) dialPlain(ctx context.Context, network, address string) (net.Conn, error) {
 	connect := d.reach
 	if d.proxy != nil && d.proxy.forwards() {
@@ -42,7 +42,7 @@ func (d *httpDialer) dialTLS(ctx context.Context, network, address string) (net.
 	return d.openCounted(ctx, address, func() (net.Conn, error) { return d.secure(ctx, network, address) })
 }
 
-// httpPool identifies the connections that can serve the same requests.
+// httpPool identifies a pool of interchangeable connections.
 type httpPool struct {
 	dialer  *httpDialer
 	address string
@@ -100,7 +100,7 @@ func (d *httpDialer) secure(ctx context.Context, network, address string) (net.C
 	return nil, err
 }
 
-// httpConn is a connection for HTTP/1.
+// httpConn is an HTTP/1 client connection.
 type httpConn struct {
 	net.Conn
 	responses *framing.Reader
@@ -111,7 +111,8 @@ type httpConn struct {
 // NetConn returns the wrapped connection.
 func (c *httpConn) NetConn() net.Conn { return c.Conn }
 
-// expect prepares the connection for a request.
+// expect prepares the connection for a request. If the connection has already been selected for closing as idle, expect
+// closes it now, so that the request is not sent on it.
 func (c *httpConn) expect(pass *hostgate.Pass, isHEAD bool) {
 	c.responses.Expect(isHEAD)
 	if !c.place.requested() || !pass.Use(c.counted) {
@@ -128,9 +129,8 @@ func (c *httpConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// ReadFrom is called by net/http with a request body, which it would copy in pieces of 32 KiB. Each
-// piece of a file costs three system calls: to read it, to check that the file has not changed, and to
-// send it.
+// ReadFrom copies a request body using a larger buffer than net/http's default of 32 KiB. This matters for files, where
+// each chunk costs three system calls: a read, a check that the file is unchanged, and a write.
 func (c *httpConn) ReadFrom(r io.Reader) (int64, error) {
 	buffer := bulkBuffers.Get().(*[bulkSize]byte)
 	defer bulkBuffers.Put(buffer)

@@ -15,17 +15,18 @@ import (
 )
 
 const (
-	// refusalMemory is how long rejected credentials are not retried. acceptanceMemory is how long accepted credentials
-	// are assumed to remain valid.
+	// refusalMemory is how long to wait before retrying rejected credentials. acceptanceMemory is how long accepted
+	// credentials are assumed to remain valid.
 	refusalMemory    = time.Minute
 	acceptanceMemory = 10 * time.Minute
-	// loginWait is how long other login attempts wait for the first attempt's result, since servers delay a rejection
-	// by seconds. requestWait is the HTTP equivalent. It is shorter because an HTTP attempt includes sending the
-	// request body. [HoldLogins] extends it.
+	// While credentials are being tried for the first time, other attempts wait for the result, so that a wrong
+	// password is not sent many times. loginWait limits that wait; it is long because servers delay a rejection by
+	// seconds. requestWait is the limit for HTTP. It is shorter because an HTTP attempt includes sending the request
+	// body. [HoldLogins] extends it.
 	loginWait   = 10 * time.Second
 	requestWait = 3 * time.Second
-	// maxHold limits how far [HoldLogins] extends the wait, so that a file that the server takes minutes to prepare
-	// does not block all others.
+	// maxHold limits how long [HoldLogins] can delay other login attempts, so that one request that takes the server
+	// minutes to answer does not block all the others.
 	maxHold = time.Minute
 	// maxRefusedFolders is the number of folders in which an HTTP server must reject a login before the rejection
 	// applies to the whole server.
@@ -47,13 +48,14 @@ type Logins struct {
 type loginState struct {
 	acceptedAt time.Time
 	refusals   []refusal
-	// trial is closed when the first attempt finishes. Other attempts wait for it until trialEnd.
+	// trial is closed when the first attempt to log in with these credentials finishes. Concurrent attempts wait for it
+	// until trialEnd at the latest, so that a wrong password is sent only once.
 	trial    chan struct{}
 	trialEnd time.Time
 }
 
 type refusal struct {
-	// began is when the attempt started; at is when it ended.
+	// began and at are the start and end times of the rejected login attempt.
 	began, at time.Time
 	folder    string
 	err       errcode.Error
@@ -61,16 +63,17 @@ type refusal struct {
 
 type retriedKey struct{}
 
-// Retried returns the context for a job that the user retried after a login failure. Logins ignores rejections of
-// attempts that started at or before the given time, because the account may have been fixed since.
+// Retried returns a context for a job that the user retried after a login failure. With this context, Logins ignores
+// cached rejections of attempts that started at or before failed, because the account may have been fixed since.
 func Retried(ctx context.Context, failed time.Time) context.Context {
 	return context.WithValue(ctx, retriedKey{}, failed)
 }
 
 type optionalKey struct{}
 
-// Optional returns the context for an extra connection that may exceed the server's limit. If its login is rejected,
-// the caller retries without this context.
+// Optional returns a context for opening an extra connection that may exceed the server's connection limit. Some
+// servers report that as a failed login, so a rejection in this context is not cached, and the caller retries with a
+// regular context.
 func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
@@ -128,21 +131,21 @@ type LoginAttempt struct {
 	// folder and path are set for HTTP requests.
 	folder, path string
 	began        time.Time
-	// trial is not nil if others wait for the attempt.
+	// trial is non-nil if other login attempts must wait for the result of this attempt.
 	trial chan struct{}
 }
 
 type attemptKey struct{}
 
-// Context returns the context for the attempt's requests. A request is not sent if the password is rejected while it is
-// queued at its gate.
+// Context returns the context to use for the attempt's requests. If the server rejects the password while a request is
+// waiting for the host limiter, that request is not sent.
 func (a *LoginAttempt) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, attemptKey{}, a)
 }
 
-// HoldLogins makes other login attempts keep waiting for the response to ctx's attempt, which is due within timeout.
-// Otherwise they would all send the password to a server that is slow to reject it. The request must already be
-// admitted by its gate, because the waiting attempts may hold the capacity it needs.
+// HoldLogins makes concurrent login attempts wait longer for the result of the attempt in ctx, which is expected within
+// timeout. Otherwise they would all send the password to a server that is slow to reject it. Call it only after the
+// host limiter has admitted the request, because the waiting attempts may hold the slots that the request needs.
 func HoldLogins(ctx context.Context, timeout time.Duration) {
 	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
 	a.update(func(s *loginState) {
@@ -152,7 +155,8 @@ func HoldLogins(ctx context.Context, timeout time.Duration) {
 	})
 }
 
-// refusedMeanwhile returns the rejection that currently applies to ctx's login attempt, or nil.
+// refusedMeanwhile checks whether the server has rejected the credentials since the login attempt in ctx began. It
+// returns the cached login error, or nil.
 func refusedMeanwhile(ctx context.Context) (e *errcode.Error) {
 	if a, _ := ctx.Value(attemptKey{}).(*LoginAttempt); a != nil {
 		failed, _ := ctx.Value(retriedKey{}).(time.Time)
@@ -214,8 +218,8 @@ func (l *Logins) stateOf(key [sha256.Size]byte) *loginState {
 
 func (s *loginState) isAccepted() bool { return time.Since(s.acceptedAt) < acceptanceMemory }
 
-// refusalFor returns a copy of the error that applies to a folder, or nil. It considers only recent rejections of
-// attempts that started after the given time.
+// refusalFor returns a copy of the cached login error for folder, or nil if there is none. It considers only recent
+// rejections of attempts that started after the given time.
 func (s *loginState) refusalFor(folder string, after time.Time) *errcode.Error {
 	count := 0
 	for _, r := range s.refusals {
@@ -254,15 +258,16 @@ func (a *LoginAttempt) refused(e *errcode.Error) {
 	})
 }
 
-// refusedAtLogin records a rejection. If the password was recently accepted, it is only marked as unverified again,
-// because some servers report a wrong password for an excess connection, and some proxies do so for a blocked site.
+// refusedAtLogin records a rejected login. If the password was recently accepted, it is only marked as unverified
+// rather than as wrong. Some servers report a wrong password when there are too many connections, and some proxies do
+// so for blocked sites.
 func (a *LoginAttempt) refusedAtLogin(e *errcode.Error) {
 	a.refused(e)
 	a.update(func(s *loginState) { s.acceptedAt = time.Time{} })
 }
 
-// Responded records the final status from the server that received the password. For a 401, it calls refusal to get the
-// error.
+// Responded records the final HTTP status of a request that carried the password. If the status is 401, it calls
+// refusal to get the error to cache.
 func (a *LoginAttempt) Responded(status int, refusal func() *errcode.Error) {
 	switch {
 	case a == nil:

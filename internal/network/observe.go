@@ -12,13 +12,15 @@ import (
 	"godwit/transfer/place"
 )
 
-// Target describes a connection so that any node can try it with its own settings. It has no secrets.
+// Target describes a connection's destination, so that any node can test it using its own network settings. It contains
+// no secrets.
 type Target struct {
 	// Address is host:port.
 	Scheme, Address string
 	// NoProxy is set if the configured proxy does not apply.
 	NoProxy bool
-	// OwnStore marks an object store configured by the operator. Neither the policy nor the proxy applies.
+	// OwnStore is set for an object store configured by the operator. Such connections bypass the egress policy and the
+	// proxy.
 	OwnStore bool
 }
 
@@ -38,7 +40,7 @@ func (o Observer) OwnStore(dial dialFunc) dialFunc {
 	}
 }
 
-// observe calls dial, which connects to a server by the route r.
+// observe calls dial through the configured Observer, if any. r holds the network settings that dial uses.
 func (c *Config) observe(ctx context.Context, r routeKey, to Target, dial func() (net.Conn, error)) (net.Conn, error) {
 	if c.Observer == nil {
 		return dial()
@@ -46,8 +48,9 @@ func (c *Config) observe(ctx context.Context, r routeKey, to Target, dial func()
 	configured, _ := c.routeTo(place.Network{}, to.url())
 	to.NoProxy = r.proxy != configured.proxy
 	if own, _ := parseProxy(r.proxy); own != nil && to.NoProxy {
-		// The job has its own proxy, whose credentials must not be shared. Only the network path to that proxy can
-		// differ between nodes.
+		// The job uses its own proxy, whose credentials must not be shared with other nodes. Have them test the
+		// connection to the proxy instead of to the server. That is enough, because the path beyond the proxy is the
+		// same for all nodes.
 		to.Scheme = "http"
 		to.Address = net.JoinHostPort(own.Hostname(), proxyPort(own))
 	}
@@ -56,8 +59,8 @@ func (c *Config) observe(ctx context.Context, r routeKey, to Target, dial func()
 
 func (to Target) url() *url.URL { return &url.URL{Scheme: to.Scheme, Host: to.Address} }
 
-// forwardedKey is the context key for the Target of a request that a proxy forwards. Package net/http tells
-// the dialer only the address of the proxy.
+// forwardedKey is the context key for the Target of a proxied request. It is needed because net/http passes only the
+// proxy's address to the dialer.
 type forwardedKey struct{}
 
 func withForwarded(r *http.Request) *http.Request {
@@ -95,14 +98,15 @@ func (c Config) TryConnect(ctx context.Context, to Target) error {
 	}
 	defer conn.Close()
 	if scheme.OverHTTP() && scheme.TLS {
-		// The handshake hangs on a path that drops large packets. Any other outcome means that the server responded.
+		// Attempt a TLS handshake, which hangs if the network drops large packets. Any other outcome, even an error,
+		// shows that the server responded.
 		_ = tls.Client(conn, &tls.Config{ServerName: to.url().Hostname(), MinVersion: tls.VersionTLS12}).HandshakeContext(ctx)
 	}
 	return ctx.Err()
 }
 
-// tryRequest checks that a proxy responds, with any status, to a request that it need not forward (RFC 9110, section
-// 7.6.2). CONNECT is not used, because many proxies reject it for plain HTTP ports.
+// tryRequest checks that the proxy is responsive by sending an OPTIONS request with Max-Forwards: 0 (RFC 9110, section
+// 7.6.2). Any status is accepted. CONNECT is not used because many proxies reject it for plain HTTP ports.
 func (p *proxyDialer) tryRequest(ctx context.Context, u *url.URL) error {
 	conn, err := p.open(ctx, "tcp", "")
 	if err != nil {

@@ -9,10 +9,10 @@ import (
 	"syscall"
 )
 
-// The system reports the same errors whether this machine is offline or only one host has no route. Transfers wait
-// indefinitely in the first case, and use up their retries in the second. The routing table tells them apart: a
-// machine is online if it has a default route, for either address family, over a link that is up. Interfaces alone
-// prove nothing, since those of containers and VPNs stay up on a laptop that loses its Wi-Fi.
+// The operating system reports the same errors whether this machine is offline or a single host is unreachable.
+// Transfers should wait indefinitely in the first case but use up their retries in the second. We use the routing table
+// to tell the two apart: the machine is online if it has an IPv4 or IPv6 default route over a link that is up. Checking
+// interfaces is not enough, because container and VPN interfaces stay up when a laptop loses Wi-Fi.
 
 // family is an address family.
 type family struct {
@@ -42,7 +42,8 @@ func isOffline(err error) bool {
 	return slices.ContainsFunc(routeErrnos, func(n syscall.Errno) bool { return errors.Is(err, n) })
 }
 
-// isResolverOffline is like isOffline for resolver errors, of which package net keeps only the text.
+// isResolverOffline is like isOffline but for DNS errors. It matches on the message, because package net keeps only the
+// text of the underlying error.
 func isResolverOffline(err *net.DNSError) bool {
 	return slices.ContainsFunc(routeErrnos, func(n syscall.Errno) bool { return strings.Contains(err.Err, n.Error()) })
 }
@@ -58,7 +59,7 @@ func explainsMore(err, earlier error) bool {
 
 // explainRoute returns a more specific dial error if there is no route to target although this machine is online.
 func (d *dialer) explainRoute(err error, target netip.AddrPort) error {
-	// A machine on which IPv6 is turned off has no address to send from.
+	// EADDRNOTAVAIL occurs when IPv6 is disabled, because the machine then has no source address.
 	if !isOffline(err) && !errors.Is(err, syscall.EADDRNOTAVAIL) {
 		return err
 	}

@@ -90,7 +90,7 @@ func isLocal(host string) bool {
 	return host == "localhost" || (err == nil && a.Unmap().IsLoopback())
 }
 
-// excluded reports whether noProxy names exactly this host, or all hosts.
+// excluded reports whether the noProxy list contains "*" or an exact match for host.
 func excluded(noProxy, host string) bool {
 	return slices.ContainsFunc(strings.Split(noProxy, ","), func(s string) bool {
 		s = strings.TrimSpace(s)

@@ -31,8 +31,9 @@ func ProxyFunc(n place.Network) func(*http.Request) (*url.URL, error) {
 	}
 }
 
-// UseRoutesForProxy makes an object store's transport send proxied requests through a [Route]. Package net/http would
-// resend a rejected password with every request, and report the rejection as a connection failure.
+// UseRoutesForProxy configures an object store's HTTP transport to send proxied requests through a [Route]. The proxy
+// support in net/http would resend a rejected password with every request and report the rejection as a connection
+// failure.
 func UseRoutesForProxy(t *http.Transport, n place.Network) {
 	if n.Proxy+n.HTTPProxy+n.HTTPSProxy == "" {
 		return

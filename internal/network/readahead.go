@@ -8,7 +8,8 @@ import (
 const (
 	// bulkSize is the buffer size for reading from a connection with a backlog, and for writing request bodies.
 	bulkSize = 128 << 10
-	// minBulkRead is the smallest read that suggests bulk data if it fills its buffer: a full TLS record.
+	// minBulkRead is the size of a full TLS record. A read that fills a buffer at least this large suggests a bulk
+	// transfer.
 	minBulkRead = 16 << 10
 )
 
@@ -19,7 +20,7 @@ var bulkBuffers = sync.Pool{New: func() any { return new([bulkSize]byte) }}
 // zero value is ready to use.
 type readAhead struct {
 	mu sync.Mutex // held during a read
-	// backlog reports that the last read from the connection filled its buffer.
+	// backlog is set if the last read from the connection filled its buffer, so more data is probably waiting.
 	backlog bool
 	// unread holds the bytes of buffer that have not been returned yet. err is returned after them.
 	buffer *[bulkSize]byte

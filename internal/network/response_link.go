@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	// linkValue matches a link with its parameters, which end at a comma outside of quotes.
+	// linkValue matches one link in a Link header, including its parameters, up to the next unquoted comma.
 	linkValue     = lazyregexp.New(`<([^>]*)>((?:"(?:[^"\\]|\\.)*"|[^,<])*)`)
 	linkParameter = lazyregexp.New(`([^\s;=]+)\s*=\s*("(?:[^"\\]|\\.)*"|[^;]*)`)
 )

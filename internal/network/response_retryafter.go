@@ -22,8 +22,8 @@ var quotaHeaders = []struct{ remaining, reset string }{
 	{"X-Rate-Limit-Remaining", "X-Rate-Limit-Reset"},
 }
 
-// RetryAfter returns the delay that a response requests, up to most. It is the Retry-After value, or else the time
-// until the exhausted quotas reset. An invalid value yields 0.
+// RetryAfter returns how long a response asks the client to wait, capped at the given maximum. It uses the Retry-After
+// header, or else the time until the exhausted rate limits reset. It returns 0 if the value is invalid.
 func RetryAfter(status int, h http.Header, now time.Time, most time.Duration) time.Duration {
 	value := strings.TrimSpace(h.Get("Retry-After"))
 	seconds, isNumber := parseDecimal(value)
@@ -76,8 +76,8 @@ func parameter(list, prefix string) string {
 	return ""
 }
 
-// secondsUntil reads seconds, a Unix time or a date, and returns 0 for anything else. A time is taken relative to
-// the Date header, if present, so that clock skew does not matter.
+// secondsUntil parses value as a number of seconds, a Unix time or a date, and returns the delay in seconds, or 0 if
+// value is invalid. Absolute times are compared with the Date header, if present, to avoid errors from clock skew.
 func secondsUntil(value string, h http.Header, now time.Time) float64 {
 	n, isNumber := parseDecimal(value)
 	if value == "" || (isNumber && n < leastUnixSeconds) {

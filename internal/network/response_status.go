@@ -34,7 +34,7 @@ func IsTemporaryStatus(status int) bool {
 // maxRetryAfter is the longest delay that a server may request.
 const maxRetryAfter = time.Hour
 
-// StatusError returns the error for a status that has no usable content.
+// StatusError returns the error for an HTTP response whose status indicates that it has no usable content.
 func StatusError(status int, h http.Header, now time.Time) *errcode.Error {
 	e := &errcode.Error{Code: errcode.Status, Status: status, Message: StatusText(status)}
 	if status == http.StatusAccepted {

@@ -15,8 +15,8 @@ import (
 // maxRoutes is the maximum number of cached routes.
 const maxRoutes = 64
 
-// Routes provides the route to each server, according to the request and the configuration. It is
-// safe for concurrent use and reuses connections.
+// Routes selects the HTTP transports and proxy for each server, based on the request's network settings and the
+// configuration. It reuses connections and is safe for concurrent use.
 type Routes struct {
 	// Logins tracks the logins at HTTP servers.
 	Logins Logins
@@ -48,7 +48,7 @@ func (c *Routes) Close() {
 
 // routeKey holds the settings that requests must have in common to share connections.
 type routeKey struct {
-	// proxy is a URL, "" for none.
+	// proxy is the proxy URL, or "" for a direct connection.
 	proxy                         string
 	authorities, certificate, key string
 	insecure, proxyInsecure       bool
@@ -60,7 +60,8 @@ type routeKey struct {
 type Route struct {
 	// Pooled reuses connections. Fresh opens a new connection for each request.
 	Pooled, Fresh *http.Transport
-	// Proxy is the proxy's host, or "". forwards is set if requests for http URLs are sent to the proxy itself.
+	// Proxy is the proxy's host, or "" if there is no proxy. forwards is set if the proxy forwards plain HTTP requests
+	// instead of tunneling them.
 	Proxy    string
 	forwards bool
 	proxy    *proxyDialer
@@ -83,7 +84,7 @@ func Check(n place.Network) *errcode.Error {
 	return e
 }
 
-// routeTo returns the key of the route for a URL.
+// routeTo returns the proxy and TLS settings to use for u.
 func (c Config) routeTo(n place.Network, u *url.URL) (routeKey, *errcode.Error) {
 	r := routeKey{
 		authorities:   n.Authorities,
@@ -95,8 +96,8 @@ func (c Config) routeTo(n place.Network, u *url.URL) (routeKey, *errcode.Error) 
 	}
 	n.NoProxy = cmp.Or(n.NoProxy, c.Network.NoProxy)
 	if proxySetting(n, u.Scheme) == "" {
-		// Use the operator's proxy settings. A request must not turn off certificate verification
-		// for a proxy that receives the operator's password.
+		// The request has no proxy of its own, so use the operator's proxy settings. That includes certificate
+		// verification, which a request must not turn off for a proxy that receives the operator's password.
 		noProxy := n.NoProxy
 		n = c.Network
 		r.proxyInsecure = c.Network.ProxyInsecure
@@ -140,7 +141,7 @@ func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 	return config, nil
 }
 
-// Reach returns the route for a URL, if the policy allows the URL.
+// Reach returns the Route to use for u. It returns an error if the egress policy forbids u.
 func (c *Routes) Reach(n place.Network, u *url.URL) (*Route, error) {
 	r, e := c.config.routeTo(n, u)
 	if e != nil {
@@ -156,8 +157,8 @@ func (c *Routes) Reach(n place.Network, u *url.URL) (*Route, error) {
 	return t, nil
 }
 
-// SetHost sets a request's Host to the value in the user's headers, if there is one. A proxy still
-// receives the host of the URL too.
+// SetHost applies the user's Host header, if any, to r. A forwarding proxy still receives the original host in the
+// request URL.
 func (t *Route) SetHost(r *http.Request, headers []place.Header) {
 	for _, h := range headers {
 		if h.Name != "Host" {
@@ -170,7 +171,7 @@ func (t *Route) SetHost(r *http.Request, headers []place.Header) {
 	}
 }
 
-// through returns the route for a key, and caches it.
+// through returns the cached Route for r, creating it if necessary.
 func (c *Routes) through(r routeKey) (*Route, *errcode.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -241,8 +242,8 @@ func (c Config) transport(d httpDialer) *http.Transport {
 		Protocols:              new(http.Protocols),
 	}
 	if d.proxy != nil && d.proxy.forwards() {
-		// The dialer opens tunnels and secures the connection to the proxy. Package net/http only has to
-		// know which requests the proxy forwards.
+		// Our dialer handles CONNECT tunnels and TLS to the proxy, so tell net/http about the proxy only for plain HTTP
+		// requests.
 		forwarder := &url.URL{Scheme: "http", Host: d.proxy.url.Host}
 		t.Proxy = func(r *http.Request) (*url.URL, error) {
 			if place.SchemeNamed(r.URL.Scheme).TLS {

@@ -12,8 +12,8 @@ import (
 // Auth holds the server and proxy authentication state for a request and its retries. The zero value is ready to use.
 type Auth struct {
 	server, proxy digestLogin
-	// Repeat reports whether the last response is a challenge that resending the request with this
-	// Auth will satisfy.
+	// Repeat is set if the last response was an authentication challenge that can be answered. The caller should then
+	// resend the request with the same Auth.
 	Repeat bool
 }
 

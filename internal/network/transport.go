@@ -27,7 +27,7 @@ type Transport struct {
 	config Config
 }
 
-// NewTransport creates the Transport for URLs of a scheme. Its policy allows the scheme's own port.
+// NewTransport returns a Transport for the given URL scheme. Its egress policy allows the scheme's default port.
 func NewTransport(config Config, scheme string) *Transport {
 	config = config.withDefaults()
 	config.Policy = config.Policy.For(scheme)
@@ -47,8 +47,9 @@ func (t *Transport) Dial(ctx context.Context, n place.Network, address string) (
 	return t.config.observe(ctx, r, to, func() (net.Conn, error) { return t.dialRoute(ctx, r, address, t.config.Policy) })
 }
 
-// Admit returns the canonical form of a host:port that does not come from a URL. If relayed is set, another server
-// makes the connection, so Admit also checks the address against the policy, as for a proxied request.
+// Admit validates a bare host:port address and returns its canonical form. If relayed is set, meaning that another
+// server will make the connection, Admit also checks the address against the egress policy, as it would for a proxied
+// request.
 func (t *Transport) Admit(address string, relayed bool) (string, error) {
 	canonical, e := place.NormalizeRemote(t.scheme+"://"+address+"/f", "network")
 	if e != nil {
@@ -64,8 +65,8 @@ func (t *Transport) Admit(address string, relayed bool) (string, error) {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(place.SchemeNamed(t.scheme).Port))), err
 }
 
-// DialBeside connects to a different port of the server at address (host:port). It uses the same IP
-// address and proxy as control, an existing connection to that server.
+// DialBeside opens a second connection to the server at address (host:port) on a different port, as FTP does for data.
+// It uses the same IP address and proxy as control, the existing connection to that server.
 func (t *Transport) DialBeside(ctx context.Context, n place.Network, control net.Conn, address, port string) (net.Conn, error) {
 	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
 	if e != nil {
@@ -119,9 +120,8 @@ func (t *Transport) TLS(n place.Network, host string) (*tls.Config, error) {
 	return config, nil
 }
 
-// Login returns the credentials for u. The login in headers was given for the URL home, and is used
-// only if u has the same origin. Otherwise Login returns the node's configured login for the host
-// of u.
+// Login returns the credentials for u. The credentials in headers belong to the URL home and are used only if u has the
+// same origin. Otherwise Login returns the credentials configured on the node for u's host.
 func (t *Transport) Login(home string, headers []place.Header, u *url.URL) (name, password string, ok bool) {
 	own, e := url.Parse(home)
 	if e == nil && SameOrigin(own, u) {

@@ -38,8 +38,8 @@ func newProxyDialer(d *dialer, r routeKey) (*proxyDialer, *errcode.Error) {
 	}
 	p := &proxyDialer{dialer: d, url: u}
 	if u.Scheme == "https" {
-		// Verify the proxy with the same CAs as the server. The server's client certificate and the
-		// flag -k do not apply to the proxy.
+		// Verify the proxy's certificate with the same CAs as the server's. The client certificate and the -k flag
+		// apply only to the server.
 		if p.tls, e = tlsConfig(d.config.RootCAs, routeKey{authorities: r.authorities, insecure: r.proxyInsecure}); e != nil {
 			return nil, e
 		}
@@ -48,10 +48,10 @@ func newProxyDialer(d *dialer, r routeKey) (*proxyDialer, *errcode.Error) {
 	return p, nil
 }
 
-// forwards reports whether the proxy speaks HTTP, and so accepts requests for http:// URLs itself.
+// forwards reports whether p is an HTTP proxy, which forwards requests for http:// URLs without a tunnel.
 func (p *proxyDialer) forwards() bool { return p.url.Scheme != "socks5" }
 
-// authorize adds the login for the proxy, if there is one, to a request.
+// authorize adds the proxy credentials, if any, to r.
 func (p *proxyDialer) authorize(r *http.Request, request digestRequest, login *digestLogin) {
 	if user := p.url.User; user != nil {
 		request.Server = p.url.Host

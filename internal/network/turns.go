@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// turnTimeout is how long a new connection waits for its first response before idle connections to the same server
-	// are closed. To cover the handshakes with a distant server, it is extended by turnTrips times the fastest response
-	// time, up to a total of maxTurnTimeout.
+	// If a new connection gets no response within turnTimeout, the server may be waiting for an older connection to
+	// close, so idle connections to it are closed. To allow for the handshakes with a distant server, the timeout is
+	// extended by turnTrips times the fastest response time, up to a total of maxTurnTimeout.
 	turnTimeout    = 500 * time.Millisecond
 	turnTrips      = 4
 	maxTurnTimeout = 5 * time.Second
-	// turnInterval is the time between two checks. It is also how long a connection must have been
-	// idle before a check closes it.
+	// turnInterval is the interval between checks for idle connections. It is also the minimum time a connection must
+	// be idle before it is closed.
 	turnInterval = 50 * time.Millisecond
 )
 
@@ -34,13 +34,13 @@ type turns struct {
 type queue struct {
 	address string
 	places  map[*dialState]struct{}
-	// check is nil unless a check is scheduled.
+	// check is the timer for the next idle connection check, or nil if none is scheduled.
 	check *time.Timer
 	// fastest is the shortest time from a request to the first byte of its response, or 0.
 	fastest time.Duration
 }
 
-// dialState is the state of a connection, from the start of its dial.
+// dialState tracks the state of a connection from the time dialing begins.
 type dialState struct {
 	turns *turns
 	queue *queue
@@ -58,7 +58,7 @@ type dialState struct {
 	dropped bool
 }
 
-// join adds a connection that is being opened.
+// join registers a new connection to address and returns its state.
 func (t *turns) join(ctx context.Context, address string) *dialState {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -104,7 +104,8 @@ func (t *turns) check(q *queue) {
 	}
 }
 
-// drop reports whether a connection has been idle long enough to be closed. If so, it accepts no more requests.
+// drop marks the connection for closing if it has been idle long enough, and reports whether it is marked. A marked
+// connection accepts no more requests.
 func (p *dialState) drop() bool {
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()
@@ -114,7 +115,8 @@ func (p *dialState) drop() bool {
 	return p.dropped
 }
 
-// scheduleCheck must be called with the mutex held.
+// scheduleCheck starts the timer that checks whether idle connections are blocking a new one, unless it is already
+// running or there is only one connection. The caller must hold the mutex.
 func (p *dialState) scheduleCheck() {
 	if q := p.queue; q.check == nil && len(q.places) > 1 {
 		q.check = time.AfterFunc(turnInterval, panics.Guard(p.ctx, func() { p.turns.check(q) }))
@@ -129,7 +131,8 @@ func (p *dialState) connected(conn io.Closer) {
 	p.since = time.Now()
 }
 
-// requested records the start of a request, and reports whether the connection may send it.
+// requested records the start of a request. It returns false if the connection is about to be closed and must not be
+// used.
 func (p *dialState) requested() bool {
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 // ParseURL returns the canonical form of an absolute URL.
 func ParseURL(raw string) (*url.URL, *errcode.Error) { return parseCanonical(raw, place.NormalizeURL) }
 
-// ParseRemoteURL is [ParseURL] for the URL of a file on any server.
+// ParseRemoteURL is like [ParseURL] but accepts the URL of a file on any supported kind of server.
 func ParseRemoteURL(raw string) (*url.URL, *errcode.Error) {
 	return parseCanonical(raw, place.NormalizeRemote)
 }
@@ -64,7 +64,7 @@ func resolveLocation(base *url.URL, location string, allowed func(place.Scheme) 
 		return nil, errcode.Errorf(errcode.RedirectBad, "redirect URL is too long")
 	}
 	if i := strings.IndexByte(location, '\\'); i >= 0 && i < max(pathStart(location), len("//")) {
-		// Some parsers treat a backslash as a slash, and would read the rest as a host.
+		// Reject a backslash before the path. Some parsers treat it as a slash, and would then see a different host.
 		return nil, errcode.Errorf(errcode.RedirectBad, "invalid redirect URL")
 	}
 	raw := escapeTarget(location)

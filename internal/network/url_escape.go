@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// escapePath percent-encodes the characters in the path of a URL or URL reference that people
-// commonly write although RFC 3986, section 3.3, forbids them. Otherwise package net/url would
-// re-encode the path from its decoded form, and so turn an encoded slash into a real one.
+// escapePath percent-encodes characters that are common in URL paths but forbidden by RFC 3986, section 3.3. raw may be
+// a relative reference. Without this step, net/url would re-encode the path from its decoded form, turning %2F into a
+// real slash.
 func escapePath(raw string) string {
 	if !strings.ContainsFunc(raw, needsEscape) {
 		return raw
@@ -52,11 +52,11 @@ func pathStart(raw string) int {
 	return len(raw)
 }
 
-// parseURL is like url.Parse, for a URL that must be sent as it was given.
+// parseURL is like url.Parse but preserves the existing percent-encoding of the path.
 func parseURL(raw string) (*url.URL, error) { return url.Parse(escapePath(raw)) }
 
-// escapeTarget percent-encodes the characters that servers leave unescaped in the path and query of
-// a Location: spaces, backslashes, letters of any encoding, and a lone percent sign in the path.
+// escapeTarget percent-encodes characters that servers often leave unescaped in the path and query of a Location
+// header: spaces, backslashes, non-ASCII bytes, and stray percent signs in the path.
 func escapeTarget(raw string) string {
 	start := pathStart(raw)
 	path := true
@@ -74,7 +74,7 @@ func escapeTarget(raw string) string {
 	return out.String()
 }
 
-// escapeAt reports whether two hexadecimal digits follow.
+// escapeAt reports whether s[i] is followed by two hexadecimal digits.
 func escapeAt(s string, i int) bool {
 	if i+2 >= len(s) {
 		return false

@@ -14,8 +14,8 @@ func (s *search) canonicalizes() bool {
 	return s.isOn("canonicalizehostname") || strings.EqualFold(s.value("canonicalizehostname"), "always")
 }
 
-// canonicalName returns the host's name after HostName and CanonicalizeHostname. The latter appends the
-// first of CanonicalDomains in which the name exists.
+// canonicalName returns the host name after applying the HostName and CanonicalizeHostname directives. Canonicalization
+// appends the first domain in CanonicalDomains under which the name resolves.
 func (s *search) canonicalName() (string, error) {
 	name := strings.ToLower(s.hostName())
 	if _, err := netip.ParseAddr(name); err == nil || !s.canonicalizes() {

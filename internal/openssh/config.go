@@ -21,8 +21,8 @@ type Environment struct {
 	Lookup     func(name string) (string, bool)
 	// Resolves reports whether a host name resolves in DNS.
 	Resolves func(name string) bool
-	// SystemFile is the machine's configuration file, or "". It is read after the user's file, and only
-	// for the directives that select a server.
+	// SystemFile is the path of the system-wide ssh_config file, or "" if there is none. It is read after the user's
+	// file, and only directives that select a server, such as HostName and Port, are used.
 	SystemFile string
 }
 
@@ -30,8 +30,8 @@ type Environment struct {
 type Config struct {
 	// env is nil if the Config came from ParseConfig.
 	env *Environment
-	// options are the directives given as with "ssh -o". They take precedence over lines for the
-	// target host, and do not apply to its jump hosts.
+	// options holds "ssh -o" style directives, and lines holds those from configuration files. Options take precedence
+	// for the target host but do not apply to its jump hosts.
 	options, lines []line
 	files          int
 	// hasFinal is set if a Match line has the "final" criterion, which requires a second pass.
@@ -41,11 +41,11 @@ type Config struct {
 // line is one directive. Its keyword is in lower case.
 type line struct {
 	keyword, value string
-	// included is set if the keyword is "include".
+	// included holds the parsed files of an Include directive.
 	included [][]line
 }
 
-// ParseConfig parses a configuration that may not include files.
+// ParseConfig parses an SSH configuration from text. Include directives are not allowed.
 func ParseConfig(text string) (*Config, error) {
 	c := &Config{}
 	var err error
@@ -78,7 +78,7 @@ func LoadConfig(env Environment, file string, options []string) (*Config, error)
 		if err != nil {
 			return nil, err
 		}
-		// The last block of the user's file does not extend into this file.
+		// Insert "Host *" so that the last block of the user's file does not extend into the system file.
 		c.lines = slices.Concat(c.lines, []line{{keyword: "host", value: "*"}}, system)
 	}
 	return c, nil
@@ -232,7 +232,7 @@ func words(value string) (all []string) {
 	return all
 }
 
-// Names reports whether a Host line other than "Host *" applies to a name.
+// Names reports whether name matches a Host line other than "Host *".
 func (c *Config) Names(name string) bool { return names(c.lines, name) }
 
 func names(lines []line, name string) bool {

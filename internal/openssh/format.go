@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// FormatConfig returns a configuration in which a host has the given route, or "" if the route needs no
-// settings. The texts for different hosts can be concatenated.
+// FormatConfig returns ssh_config text that connects to the requested host via r, or "" if no settings are needed. The
+// output for different hosts can be concatenated.
 func FormatConfig(asked Host, r Route) string {
 	var text strings.Builder
 	var jumps []string
@@ -21,7 +21,7 @@ func FormatConfig(asked Host, r Route) string {
 	return text.String() + formatHost(asked, r.Hosts[last], strings.Join(jumps, ","))
 }
 
-// formatHost formats the settings of h, omitting those that asked already specifies.
+// formatHost formats h as an ssh_config Host block, omitting settings that already match the requested host.
 func formatHost(asked, h Host, jumps string) string {
 	var text strings.Builder
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`)

@@ -28,8 +28,7 @@ type Key struct {
 	Locked bool
 }
 
-// ParseKeys returns the keys in a text: private keys in PEM blocks, and lines with public keys and
-// certificates. Anything else is ignored.
+// ParseKeys returns the PEM-encoded private keys, public keys and certificates found in text. Anything else is ignored.
 func ParseKeys(text []byte) (keys []Key) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		signer, err := ssh.ParsePrivateKey(pem.EncodeToMemory(block))
@@ -85,7 +84,7 @@ func Unlock(text []byte, passphrase string) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
-// Certificate returns a key as a certificate, or nil.
+// Certificate returns key as an SSH certificate, or nil if it is not one.
 func Certificate(key ssh.PublicKey) *ssh.Certificate {
 	if key == nil {
 		return nil

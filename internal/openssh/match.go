@@ -31,8 +31,8 @@ var keywords = map[string]bool{
 	"canonicalizefallbacklocal": false,
 }
 
-// selectsServer reports whether a directive in the system-wide file is used. The others refer to programs and
-// algorithms of the local ssh, which godwit may not support.
+// selectsServer reports whether a directive determines which server to connect to. Only such directives are read from
+// the system-wide file, because the others may name programs and algorithms that godwit does not support.
 func selectsServer(keyword string) bool {
 	return slices.Contains([]string{"hostname", "port", "user", "proxyjump", "hostkeyalias"}, keyword) || strings.HasPrefix(keyword, "canonical")
 }
@@ -42,9 +42,10 @@ type search struct {
 	config *Config
 	asked  Host
 	found  map[string][]string
-	// finalName is the host's name after the first pass, and "" during that pass.
+	// finalName is the host name determined by the first pass over the configuration. It is empty during that pass.
 	finalName string
-	// skipped lists the unsupported Match conditions that guard a supported directive.
+	// skipped lists the Match conditions that godwit cannot evaluate and that caused a supported directive to be
+	// ignored.
 	skipped []string
 }
 
@@ -121,8 +122,8 @@ func parseCriteria(value string) (all []criterion) {
 	return all
 }
 
-// matches evaluates a Match line. If the result depends on an unsupported criterion, holds is false
-// and unknown names that criterion.
+// matches reports whether the criteria of a Match line are satisfied. If the result depends on an unsupported
+// criterion, it returns false and the name of that criterion.
 func (s *search) matches(criteria []criterion) (holds bool, unknown string) {
 	var local string
 	if s.config.env != nil {

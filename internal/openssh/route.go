@@ -19,14 +19,14 @@ import (
 // maxJumps is the maximum number of jump hosts in a route.
 const maxJumps = 8
 
-// Host has the settings for one server. Empty fields have their defaults.
+// Host holds the SSH settings for a single server. Empty fields use the defaults.
 type Host struct {
 	Name, Port, User string
 	// KeyAlias replaces the name and port in known_hosts lookups.
 	KeyAlias string
 	// The algorithm lists use ssh_config syntax.
 	Ciphers, KeyExchanges, MACs, HostKeyAlgorithms string
-	// IdentitiesOnly restricts the agent's keys to those that a configured key file names.
+	// IdentitiesOnly limits the SSH agent's keys to those that match a configured identity file.
 	IdentitiesOnly bool
 	// PrefersInteractive sends the password with the keyboard-interactive method if the server supports it.
 	PrefersInteractive bool
@@ -57,17 +57,17 @@ type Route struct {
 // ErrProxyCommand is returned for a host that requires an unsupported ProxyCommand.
 var ErrProxyCommand = errors.New("ProxyCommand is not supported")
 
-// Route returns the route to a host. asked holds only a name and, optionally, a port and a user.
-// That port and user take precedence over the configuration.
+// Route returns the jump hosts and settings needed to reach the requested host. Only the Name and, optionally, the Port
+// and User of asked may be set; the latter two override the configuration.
 func (c *Config) Route(asked Host) (Route, error) {
 	var r Route
 	err := c.extend(&r, asked, c.options, nil)
 	return r, err
 }
 
-// extend appends the jump hosts of a host to r, followed by the host itself. following holds the
-// ProxyJump values that are already being followed. It keeps a ProxyJump line that applies to all
-// hosts from routing a jump host through itself.
+// extend appends the requested host's jump hosts to r, followed by the host itself. It recurses for each jump host.
+// following lists the ProxyJump values that are already being expanded, so that a ProxyJump setting for all hosts does
+// not route a jump host through itself.
 func (c *Config) extend(r *Route, asked Host, options []line, following []string) error {
 	s := &search{config: c, asked: asked, found: map[string][]string{}}
 	if err := s.run(options); err != nil {
@@ -110,7 +110,7 @@ var forwardCommand = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:exec )?(?:\S*/)?ssh` + quiet + ` (?:` + forward + quiet + ` ([^-\s]\S*)|([^-\s]\S*)` + quiet + ` ` + forward + `)` + quiet + `$`)
 })
 
-// jumps returns the value of ProxyJump, "" for none.
+// jumps returns the ProxyJump value, or "" if there is none.
 func (s *search) jumps() (string, error) {
 	if command := strings.Join(strings.Fields(strings.Join(s.found["proxycommand"], "")), " "); command != "" && !strings.EqualFold(command, "none") {
 		if m := forwardCommand().FindStringSubmatch(command); m != nil {
@@ -195,7 +195,7 @@ func (s *search) path(name string, h *Host) string {
 	return name
 }
 
-// expand replaces the tokens of ssh_config.
+// expand replaces ssh_config tokens such as %h and %p in text.
 func (s *search) expand(text string, h *Host) string {
 	env := cmp.Or(s.config.env, &Environment{})
 	return strings.NewReplacer("%%", "%", "%d", env.Home, "%u", env.User, "%h", h.Name, "%n", s.asked.Name,

@@ -13,17 +13,18 @@ import (
 	"godwit/internal/congestion"
 )
 
-// Meter adds up the flows of one file. The zero value is ready to use and safe for concurrent use.
+// Meter counts the bytes sent for a file across all of its requests. The zero value is ready to use. A Meter is safe
+// for concurrent use.
 type Meter struct {
 	mu sync.Mutex // also guards the flows' fields
-	// arrived is the size of the flows that ended successfully.
+	// arrived is the total size in bytes of the uploads that have finished successfully.
 	arrived int64
 	open    map[*Flow]struct{}
 }
 
 type meterKey struct{}
 
-// WithMeter returns a context whose flows count in m.
+// WithMeter returns a copy of ctx that carries m. Flows started with that context are counted by m.
 func WithMeter(ctx context.Context, m *Meter) context.Context {
 	return context.WithValue(ctx, meterKey{}, m)
 }
@@ -50,12 +51,13 @@ func (m *Meter) Sent() int64 {
 	return sum
 }
 
-// Flow is data that is being sent to a server. The methods of a nil Flow do nothing.
+// Flow tracks the progress of one piece of data, such as a request body, that is being sent to a server. The methods of
+// a nil Flow do nothing.
 type Flow struct {
 	meter      *Meter
 	size, sent int64
-	// socket is the socket passed to Follow, or nil if there is none or it has no statistics. start is its sent count
-	// at that time.
+	// socket is the socket passed to Follow, or nil if there is none or it has no statistics. start is the number of
+	// bytes it had already sent when Follow was called.
 	socket congestion.Socket
 	start  int64
 }
@@ -76,8 +78,8 @@ func Begin(ctx context.Context, size int64) *Flow {
 	return f
 }
 
-// Follow counts what conn sends from now on. A wrapped connection needs the method NetConn, like a TLS connection.
-// If the kernel has no count for conn, the whole flow counts as sent.
+// Follow attributes all further bytes sent on conn to f. If conn wraps another connection, it must have a NetConn
+// method, as tls.Conn does. If the kernel provides no byte count for conn, the entire flow is counted as sent.
 func (f *Flow) Follow(conn net.Conn) {
 	if f == nil {
 		return
@@ -91,7 +93,8 @@ func (f *Flow) Follow(conn net.Conn) {
 	}
 }
 
-// Add counts n bytes that the server acknowledged. It is for flows that share their connection.
+// Add records that the server acknowledged n more bytes. Use it instead of Follow when several flows share a
+// connection.
 func (f *Flow) Add(n int64) {
 	if f == nil {
 		return
@@ -114,7 +117,7 @@ func (f *Flow) End(arrived bool) {
 	delete(f.meter.open, f)
 }
 
-// bytesSent returns the kernel's count for a socket, which may be nil or closed.
+// bytesSent returns the number of bytes sent on socket, as reported by the kernel. The socket may be nil or closed.
 func bytesSent(socket congestion.Socket) (n int64, ok bool) {
 	if socket == nil {
 		return 0, false

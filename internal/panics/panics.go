@@ -46,10 +46,9 @@ func (e *Error) Log(log *slog.Logger, msg string, attrs ...any) {
 	}
 }
 
-// Recovered converts the result of recover to an [*Error], and returns nil for nil. It must be
-// called by the deferred function, while the stack is still that of the panic. If value wraps an
-// [*Error], Recovered returns that error, so that a panic that is raised again keeps its first
-// stack.
+// Recovered converts the result of recover to an [*Error], or returns nil if value is nil. It must be called from the
+// deferred function so that it captures the panicking stack. If value already wraps an [*Error], that error is
+// returned, so a re-raised panic keeps its original stack.
 func Recovered(value any) *Error {
 	if value == nil {
 		return nil
@@ -110,13 +109,13 @@ func Call(ctx context.Context, work func() error) (err error) {
 	return work()
 }
 
-// Func returns a function that passes work to [Call], for an errgroup.
+// Func returns a function that runs work using [Call]. It is intended for use with errgroup.
 func Func(ctx context.Context, work func() error) func() error {
 	return func() error { return Call(ctx, work) }
 }
 
-// Start passes work to [Call] in a new goroutine. The channel receives the result once; the
-// goroutine ends whether or not the result is read.
+// Start runs work in a new goroutine using [Call] and returns a channel that receives the result. The goroutine exits
+// even if the result is never read.
 func Start(ctx context.Context, work func() error) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- Call(ctx, work) }()

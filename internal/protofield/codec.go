@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// assignment overwrites one value with the converted form of another. It takes addresses, because package
-// reflect would make it a third slower to read or write a record.
+// assignment converts the value at from and stores the result at to. It uses raw pointers because reflection would make
+// reading and writing records a third slower.
 type assignment = func(to, from unsafe.Pointer)
 
 // codec copies a value to and from a message field.
@@ -26,8 +26,8 @@ type Conversion struct {
 	codec
 }
 
-// Convert returns the conversion between values of type V and generated fields of type F. It applies to
-// the fields whose tag has the modifier, which may be empty.
+// Convert returns a Conversion between values of type V and protobuf fields of type F. It applies to fields whose
+// struct tag has the given modifier, which may be empty.
 func Convert[V, F any](modifier string, encode func(V) F, decode func(F) V) Conversion {
 	return Conversion{modifier, reflect.TypeFor[V](), reflect.TypeFor[F](), codec{
 		func(to, from unsafe.Pointer) { *(*F)(to) = encode(*(*V)(from)) },
@@ -54,7 +54,7 @@ var builtIn = []Conversion{
 	same[*float64](),
 }
 
-// plain holds the codecs that depend only on the value's and the field's kinds.
+// plain maps a pair of kinds (Go value, protobuf field) to the codec for simple scalar types.
 var plain = map[[2]reflect.Kind]codec{
 	{reflect.Bool, reflect.Bool}:       same[bool]().codec,
 	{reflect.String, reflect.String}:   same[string]().codec,
@@ -72,7 +72,8 @@ func same[T any]() Conversion {
 
 func resize[To, From int | int32 | int64](to, from unsafe.Pointer) { *(*To)(to) = To(*(*From)(from)) }
 
-// encodeTime reuses an unchanged timestamp, because records are written many times.
+// encodeTime converts a time.Time to a protobuf timestamp. It keeps the existing timestamp if the time is unchanged,
+// because records are rewritten often.
 func encodeTime(to, from unsafe.Pointer) {
 	stamp := (**timestamppb.Timestamp)(to)
 	switch t := *(*time.Time)(from); {
@@ -114,7 +115,7 @@ func enumCodec(values protoreflect.EnumValueDescriptors) codec {
 	return Convert("", encode, decode).codec
 }
 
-// pair has the offsets of a field in a struct and in a message.
+// pair holds the offsets of a struct field and the corresponding message field, along with their codec.
 type pair struct {
 	inStruct, inMessage uintptr
 	codec
@@ -139,10 +140,10 @@ func valueAt(t reflect.Type, address unsafe.Pointer) reflect.Value {
 	return reflect.NewAt(t, address).Elem()
 }
 
-// pointerAt returns the variable at an address, which must be a pointer.
+// pointerAt interprets address as the location of a pointer variable.
 func pointerAt(address unsafe.Pointer) *unsafe.Pointer { return (*unsafe.Pointer)(address) }
 
-// fieldPointer is the codec for a field that points to a target. It always allocates the target, because the
+// fieldPointer returns a codec for a message field of type *target. Encoding always allocates a new value, because the
 // previous one may be shared.
 func fieldPointer(value, target reflect.Type, inner codec) codec {
 	encode := func(to, from unsafe.Pointer) {
@@ -159,7 +160,7 @@ func fieldPointer(value, target reflect.Type, inner codec) codec {
 	return codec{encode, decode}
 }
 
-// valuePointer is the codec between a value that points to a target, and a field that is a pointer too.
+// valuePointer returns a codec between a Go value of type *target and a pointer-typed message field.
 func valuePointer(target reflect.Type, inner codec) codec {
 	encode := func(to, from unsafe.Pointer) {
 		*pointerAt(to) = nil
@@ -177,7 +178,7 @@ func valuePointer(target reflect.Type, inner codec) codec {
 	return codec{encode, decode}
 }
 
-// omitEmpty changes the codec for a field that is a pointer, so that it encodes the zero value as nil.
+// omitEmpty wraps the codec for a pointer field so that the zero value is encoded as nil.
 func omitEmpty(value reflect.Type, inner codec) codec {
 	encode := func(to, from unsafe.Pointer) {
 		*pointerAt(to) = nil
@@ -188,7 +189,7 @@ func omitEmpty(value reflect.Type, inner codec) codec {
 	return codec{encode, inner.decode}
 }
 
-// eachItem returns the assignment between two types of slices. An empty slice becomes nil.
+// eachItem returns an assignment that converts a slice element by element. An empty slice becomes nil.
 func eachItem(toType, fromType reflect.Type, assign assignment) assignment {
 	return func(to, from unsafe.Pointer) {
 		target := valueAt(toType, to)

@@ -15,7 +15,7 @@ type compiler struct {
 	conversions []Conversion
 }
 
-// fields returns the codec between the tagged fields of a struct and a generated struct.
+// fields returns a codec that copies the tagged fields of a struct to and from a generated protobuf message.
 func (c compiler) fields(structure, message reflect.Type) codec {
 	var all pairs
 	generated := generatedFields(message)
@@ -49,7 +49,7 @@ func generatedFields(message reflect.Type) map[string]reflect.StructField {
 	return fields
 }
 
-// codec returns the codec between the type of a value and the type of a generated field.
+// codec returns a codec that converts between a Go type and the type of a generated protobuf field.
 func (c compiler) codec(value, field reflect.Type, modifier string) codec {
 	for _, known := range c.conversions {
 		if known.value == value && known.field == field && known.modifier == modifier {

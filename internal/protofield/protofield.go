@@ -35,13 +35,13 @@ import (
 // Tags are the keys of the struct tags that apply to one kind of message.
 type Tags []string
 
-// The tags for the messages of the API, and for stored messages.
+// API and Record are the struct tag keys for API messages and stored messages, respectively.
 var (
 	API    = Tags{"api", "option"}
 	Record = Tags{"record", "option"}
 )
 
-// tagged is a field of a struct with the parts of its tag.
+// tagged is a struct field together with the name and modifier parsed from its tag.
 type tagged struct {
 	reflect.StructField
 	name, modifier string
@@ -120,7 +120,7 @@ func (p Mapping[S, M]) Decode(s *S, m *M) {
 	p.codec().decode(unsafe.Pointer(s), unsafe.Pointer(m))
 }
 
-// Message returns a new message with the tagged fields of s, or nil for nil.
+// Message returns a new message populated from the tagged fields of s. It returns nil if s is nil.
 func (p Mapping[S, M]) Message(s *S) *M {
 	if s == nil {
 		return nil

@@ -18,8 +18,8 @@ func IsTemporary(err error) bool {
 	return ok && e.Code.Retryable()
 }
 
-// Soon returns the retry policy for a request that blocks an actor: the transfer backoff, capped at 5s. random must
-// return a number in [0,1).
+// Soon returns a retry policy with short delays, for requests that block an actor. It uses the same backoff as
+// transfers, capped at 5s. random must return a number in [0,1).
 func Soon(retries int, retryable func(error) bool, random func() float64) Policy {
 	return Policy{
 		Retries:          retries,

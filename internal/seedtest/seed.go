@@ -27,18 +27,19 @@ func init() {
 		panic(err)
 	}
 	text := strconv.FormatUint(seed, 10)
-	// The command line is parsed later, so -rapid.seed takes precedence.
+	// Make the seed the default for package rapid. The command line is parsed later, so an explicit -rapid.seed still
+	// takes precedence.
 	if err := flag.Set("rapid.seed", text); err != nil {
 		panic(err)
 	}
-	// A test that starts its own binary again passes the seed on.
+	// Export the seed so that tests that re-execute the test binary use the same one.
 	if err := os.Setenv(variable, text); err != nil {
 		panic(err)
 	}
 }
 
-// choose returns the seed for an environment, and logs a seed that it has drawn. The seed is never 0,
-// which makes rapid draw its own.
+// choose returns the seed to use based on the environment, and logs it if it was chosen at random. It never returns 0,
+// because rapid would then pick its own seed.
 func choose(getenv func(string) string, log io.Writer) (uint64, error) {
 	if text := getenv(variable); text != "" {
 		given, err := strconv.ParseUint(text, 10, 63)

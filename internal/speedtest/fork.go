@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// environment is that of the start of the process, before TestMain has changed it.
+// environment is the process environment at startup, before TestMain modifies it.
 var environment = os.Environ()
 
 // Fork lets a top-level test run in parallel although it sets variables or changes the working folder. It runs
@@ -48,7 +48,8 @@ func runCopy(t *testing.T) (output string, err error) {
 		"-test.run=^" + regexp.QuoteMeta(t.Name()) + "$",
 		"-test.skip=" + testFlag("skip"),
 	}
-	// A copy that hangs must end first. Otherwise it would stay behind, and nobody would see its stacks.
+	// Give the child process a shorter timeout than ours. Otherwise a hung child would outlive this process and its
+	// stack traces would be lost.
 	if deadline, ok := t.Deadline(); ok {
 		timeout := time.Until(deadline) * 9 / 10
 		args = append(args, "-test.timeout="+timeout.String())

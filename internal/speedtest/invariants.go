@@ -1,4 +1,5 @@
 package speedtest
 
-// Every package with a simulation or a system test imports speedtest, so none can forget the recounts.
+// Enable invariant checks here, because every package with simulation or system tests imports speedtest and so cannot
+// forget to turn them on.
 import _ "godwit/internal/invariants/invariantstest" // turns them on

@@ -7,17 +7,19 @@ import (
 	"testing"
 )
 
-// repeatVariable names a file that lists the tests which the default tier skipped or shortened. Each line has a
-// package's folder, a tab and a test's name. In the integration tier, .ci/run repeats these and omits the others.
+// repeatVariable is the environment variable that names a file listing the tests skipped or shortened in the default
+// tier. Each line holds a package directory and a test name, separated by a tab. In the integration tier, .ci/run
+// reruns only these tests.
 const repeatVariable = "GODWIT_TEST_REPEAT"
 
 // packageDir is the working directory before any test changes it.
 var packageDir, _ = os.Getwd()
 
-// repeatWithTag records that the test checks more with the tag integration.
+// repeatWithTag records that the test should be rerun with the integration build tag.
 func repeatWithTag(tb testing.TB) {
 	tb.Helper()
-	// The variable is part of the test cache's key, so a cached result cannot leave a new list incomplete.
+	// Reading the variable makes it part of the go test cache key, so a cached result cannot cause a test to be missing
+	// from a new list.
 	path := os.Getenv(repeatVariable)
 	if path == "" {
 		return

@@ -14,23 +14,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Parallel sets the default of -parallel, for packages whose tests mostly wait. TestMain calls it.
+// Parallel sets the default value of the -parallel flag. Call it from TestMain in packages whose tests spend most of
+// their time waiting.
 func Parallel(tests int) {
 	if err := flag.Set("test.parallel", strconv.Itoa(tests)); err != nil {
 		panic(err)
 	}
 }
 
-// Tests have small heaps, which Go would collect hundreds of times. A test binary that runs under the name of
-// another program keeps the default, as that program would.
+// Raise the GC threshold, because tests have small heaps that would otherwise be collected hundreds of times. A test
+// binary that is standing in for another program keeps the default.
 func init() {
 	if os.Getenv("GOGC") == "" && strings.HasSuffix(os.Args[0], ".test") {
 		debug.SetGCPercent(400)
 	}
 }
 
-// Size returns usual, or small under the race detector. The detector makes a test ten times slower,
-// and learns nothing from more repetitions of the same code.
+// Size returns small if the race detector is enabled, and usual otherwise. The detector slows tests down tenfold, and
+// extra iterations of the same code do not help it find races.
 func Size(usual, small int) int {
 	if Race {
 		return small
@@ -38,17 +39,17 @@ func Size(usual, small int) int {
 	return usual
 }
 
-// The file system in memory, and the bytes that it must have free. That of a container is often tiny.
+// memory is the path of the in-memory file system. It is used only if it has minFree bytes available, because it is
+// often tiny in containers.
 const (
 	memory  = "/dev/shm"
 	minFree = 2 << 30
 )
 
-// noExec is the flag of a Linux file system that cannot run programs, which some tests write.
+// noExec is the Linux ST_NOEXEC mount flag. It matters because some tests write programs and then run them.
 const noExec = 8
 
-// MemoryDir is like TempDir, but returns a folder in memory if the machine has one. There fsync
-// takes no time.
+// MemoryDir is like TempDir, but uses an in-memory file system if one is available, so that fsync is fast.
 func MemoryDir(tb testing.TB) string {
 	tb.Helper()
 	dir, err := makeMemoryDir()
@@ -78,7 +79,7 @@ func RunInMemory(m *testing.M) int {
 	if unix.Setxattr(dir, "user.probe", []byte("1"), 0) != nil {
 		return m.Run()
 	}
-	// Some servers of tests run as other users.
+	// Make the directory world-writable, because some test servers run as other users.
 	if err := errors.Join(os.Chmod(dir, os.ModeSticky|0o777), os.Setenv("TMPDIR", dir)); err != nil {
 		panic(err)
 	}

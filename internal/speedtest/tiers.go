@@ -11,18 +11,19 @@ import (
 	"testing"
 )
 
-// Tier says how much the tests check. Each tier includes those before it.
+// Tier is a level of test thoroughness. Each tier includes all lower tiers.
 type Tier int
 
-// The tiers, and the commands that choose them.
+// The test tiers, with the command that selects each one.
 const (
 	TierDefault     Tier = iota // go test: only what is quick, and needs nothing but Go
 	TierIntegration             // go test -tags integration: also the suites of the whole program, real servers and the browser
 	TierLong                    // GODWIT_TEST_LONG=1: also what takes minutes
 )
 
-// tagged reports whether the program was built with the tag integration. A constant in a tagged file would make
-// the go command compile all tests that import this package a second time.
+// tagged reports whether the program was built with the integration build tag. It reads the build info instead of using
+// a constant in a tagged file, which would make the go command compile all tests that import this package a second
+// time.
 var tagged = sync.OnceValue(func() bool {
 	info, ok := debug.ReadBuildInfo()
 	return ok && slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool {
@@ -30,8 +31,8 @@ var tagged = sync.OnceValue(func() bool {
 	})
 })
 
-// Current returns the tier of this run. A test that does more in the integration tier must call [Full] or [Cases]
-// instead, or else the gate runs only its default form.
+// Current returns the tier of this test run. A test that does more in the integration tier must call [Full] or [Cases]
+// instead; otherwise .ci/run does not rerun it in that tier.
 func Current() Tier { return tierOf(tagged(), os.Getenv("GODWIT_TEST_LONG")) }
 
 func tierOf(integration bool, long string) Tier {
@@ -44,8 +45,8 @@ func tierOf(integration bool, long string) Tier {
 	return TierDefault
 }
 
-// Slow is like [Full], but the race detector runs the test even without the tag. It marks a test that starts a
-// process, or takes about a second.
+// Slow is like [Full], but never skips the test under the race detector. Use it for tests that start a process or take
+// about a second.
 func Slow(tb testing.TB) {
 	tb.Helper()
 	if !Race {
@@ -74,7 +75,7 @@ func Long(tb testing.TB) {
 	}
 }
 
-// Cases returns the number of cases of a random test: few by default, and more in the higher tiers.
+// Cases returns how many cases a randomized test should run in the current tier.
 func Cases(tb testing.TB, few, integration, long int) int {
 	tb.Helper()
 	switch Current() {
@@ -101,7 +102,7 @@ func Program(tb testing.TB, name string) string {
 	return path
 }
 
-// Linux skips a test on other systems. The argument need is what only Linux has, such as "/proc".
+// Linux skips the test unless it is running on Linux. need names the required Linux feature, such as "/proc".
 func Linux(tb testing.TB, need string) {
 	tb.Helper()
 	if runtime.GOOS != "linux" {

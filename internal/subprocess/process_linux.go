@@ -14,8 +14,8 @@ import (
 
 const supported = true
 
-// attributes returns the attributes that make a process the leader of its own session and group, and kill the
-// process when the thread that started it ends.
+// attributes returns process attributes that start the child in its own session and process group, and kill it when its
+// parent thread exits.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 }
@@ -33,9 +33,9 @@ func awaitExit(pid int) {
 // signalGroup sends a signal to all processes of a group, if there are any.
 func signalGroup(leader int, sig syscall.Signal) { _ = syscall.Kill(-leader, sig) }
 
-// killSession is a shell script that waits for a line or the end of its input. Unless it reads "true", it kills all
-// process groups of the session $0. In a stat file, the state, parent, group and session follow the program's name.
-// Counting the fields skips a name that contains a newline.
+// killSession is a shell script that blocks until it reads a line or EOF. Unless the line is "true", it then kills
+// every process group in session $0. In /proc/PID/stat, the program name is followed by the state, parent, group and
+// session. The field count check skips processes whose name contains a newline.
 const killSession = `read -r spare && [ "$spare" = true ] && exit
 for stat in /proc/[0-9]*/stat; do
 	read -r line <"$stat" || continue

@@ -4,8 +4,8 @@ package subprocess
 
 import "syscall"
 
-// supported is false on systems that cannot wait for a child without reaping it, because killing
-// the child's group would not be safe.
+// supported is false on systems that cannot wait for a child without reaping it. The child's process ID could then be
+// reused, so killing its process group would not be safe.
 const supported = false
 
 func attributes() *syscall.SysProcAttr { return nil }
@@ -16,5 +16,5 @@ func signalGroup(int, syscall.Signal) {}
 
 func watchSession(int) (done func(spare bool)) { return func(bool) {} }
 
-// ReapOrphans never returns. It reaps processes only on Linux.
+// ReapOrphans blocks forever. Orphaned processes are reaped only on Linux.
 func ReapOrphans() { select {} }

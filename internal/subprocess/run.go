@@ -42,11 +42,11 @@ type Result struct {
 	// Exit is the exit code of a command that exited on its own.
 	Exit    int
 	HasExit bool
-	// Output is the last 64 KiB or less of the combined standard output and standard error. It is
-	// not always text.
+	// Output holds up to the last 64 KiB of the combined standard output and standard error. It may contain binary
+	// data.
 	Output string
-	// Err is nil only after exit code 0. Its code is exec.unknown, exec.failed or exec.timeout. If
-	// ctx ended, Err wraps the context's error.
+	// Err is nil if the command exited with status 0. Otherwise its code is exec.unknown, exec.failed or exec.timeout.
+	// If ctx was canceled or expired, Err wraps the context's error.
 	Err *errcode.Error
 }
 
@@ -65,7 +65,8 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	}
 	timed, cancel := context.WithTimeout(ctx, p.timeout)
 	defer cancel()
-	// The kernel kills the command when the thread that started it ends.
+	// Keep this thread alive while the command runs, because the kernel kills the command when the thread that started
+	// it exits.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var out tail
@@ -79,9 +80,8 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	done := watchSession(cmd.Process.Pid)
 	exitedItself := supervise(timed, cmd.Process.Pid, r.grace)
 	done(exitedItself) // a command that exits may leave another group running on purpose
-	// The error of Wait is ignored, because the process state has the same information. The only
-	// other error is that a process outside the group keeps the output open, which is not a failure
-	// of the command.
+	// Ignore the error from Wait, because ProcessState has the same information. Wait also fails if a process outside
+	// the group keeps the output open, but that is not a failure of the command.
 	_ = cmd.Wait()
 	res := Result{Output: out.String()}
 	switch {

@@ -42,8 +42,8 @@ func NewReader(content io.Reader) io.Reader {
 	return buffered
 }
 
-// Decode is like [Normalize], for a text that must be Unicode. For an encoding other than UTF-8 and
-// UTF-16, the error names the first unreadable line.
+// Decode is like [Normalize] but requires UTF-8 or UTF-16. For any other encoding, it returns an error that identifies
+// the first invalid line.
 func Decode(content []byte) ([]byte, error) {
 	text := Normalize(content)
 	number := 0
@@ -81,8 +81,9 @@ func TidyPath(line string) string { return strings.ReplaceAll(strings.TrimSpace(
 // IsUntidyPath reports whether [TidyPath] changes a line.
 func IsUntidyPath(line string) bool { return TidyPath(line) != line }
 
-// PEM converts a key or certificate file to a form that package pem can read. A file that is already readable, for
-// example with CRLF endings, is returned unchanged, because its content is part of the request ID.
+// PEM converts a key or certificate file to a form that package pem can read. A file that is already readable, even
+// with CRLF line endings, is returned unchanged, because request IDs are derived from its content and must stay the
+// same.
 func PEM(content []byte) []byte {
 	text := narrow(content)
 	if !bytes.Contains(text, []byte("\n")) {
@@ -113,8 +114,8 @@ func plainSpaces(text []byte) []byte {
 	return bytes.ReplaceAll(text, []byte("\u00a0"), []byte(" "))
 }
 
-// utf16 reports whether text is in UTF-16, and the byte order to use without a byte order mark. It
-// assumes that the text begins with an ASCII character, which has one zero byte.
+// utf16 reports whether content is UTF-16 and returns its byte order. If there is no byte order mark, it assumes that
+// the first character is ASCII and uses the position of the zero byte.
 func utf16(content []byte) (unicode.Endianness, bool) {
 	if len(content) < 2 {
 		return unicode.LittleEndian, false

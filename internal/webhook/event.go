@@ -39,9 +39,8 @@ const (
 // Event is a CloudEvent (version 1.0 of the specification).
 type Event struct {
 	Type EventType
-	// ID is the id of the task. Cluster is the id of the task's cluster, "" for a single node. The
-	// receiver sees ID and Subject as plain ids. Their namespace appears in the source and, unless
-	// it is the default namespace, in the attribute "namespace".
+	// ID is the task ID. Cluster is the cluster ID, or "" for a single node. ID and Subject are sent without their
+	// namespace, which appears in the "source" attribute and, for non-default namespaces, in the "namespace" attribute.
 	ID, Cluster string
 	// Subject is the id of the completion group or transfer.
 	Subject string

@@ -14,7 +14,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Resolution is a resolver's response for a transfer that cannot proceed.
+// Resolution is the response of a resolver, a webhook that supplies a new URL or headers for a transfer that cannot
+// proceed.
 type Resolution struct {
 	// URL and Headers, if not nil, replace the transfer's values.
 	URL     *string

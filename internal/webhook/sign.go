@@ -26,8 +26,8 @@ var (
 	ErrTimestamp = errors.New("signature timestamp is outside the tolerance")
 )
 
-// sign sets the headers of Standard Webhooks. Without a secret there is no
-// signature. The error is an *errcode.Error.
+// sign sets the Standard Webhooks headers on h. The signature is omitted if secret is empty. Any error is an
+// *errcode.Error.
 func sign(h http.Header, secret, id string, body []byte, now time.Time) error {
 	id = messageID(id)
 	h.Set(webhooks.HeaderWebhookID, id)
@@ -86,7 +86,8 @@ func Verify(secret string, h http.Header, body []byte, now time.Time) error {
 	if age := now.Sub(time.Unix(seconds, 0)); age > Tolerance || age < -Tolerance {
 		return ErrTimestamp
 	}
-	// The library's timestamp check uses its own clock instead of now.
+	// Skip the library's timestamp check, which would use the system clock instead of now. The timestamp was checked
+	// above.
 	if w.VerifyIgnoringTimestamp(body, h) != nil {
 		return ErrSignature
 	}

@@ -117,7 +117,8 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	if err != nil {
 		return reply{}, undelivered(err, u)
 	}
-	// Close alone would keep reading the body; canceling drops the connection.
+	// Cancel the request before closing the body. Close alone would keep reading the body, whereas canceling drops the
+	// connection.
 	defer func() { x.Cancel(nil); _ = resp.Body.Close() }()
 	r := reply{Answer: Answer{Status: resp.StatusCode}}
 	r.Body, err = io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))

@@ -37,7 +37,8 @@ func Main(name string, run func(ctx context.Context, args []string) error) {
 	}
 }
 
-// Open returns a manager. This is the only code that differs between a background process and a service.
+// Open returns a manager. This is the only code that depends on whether the example uses a background process or a
+// service.
 func Open(ctx context.Context, opts *godwit.Options) (*godwit.Manager, error) {
 	if *server == "" {
 		return godwit.Open(ctx, *State, opts)

@@ -1,4 +1,4 @@
-// Package congestiontest simulates a network link in virtual time. Use it inside a bubble of package synctest.
+// Package congestiontest simulates a network link in virtual time. It must be used inside a synctest bubble.
 package congestiontest
 
 import (
@@ -19,16 +19,17 @@ const (
 type Link struct {
 	// Rate is in bytes per second.
 	Rate float64
-	// RTT is the round-trip time of the idle link, and Buffer what a full link adds to it.
+	// RTT is the round-trip time when the link is idle. Buffer is the additional delay when it is saturated.
 	RTT, Buffer time.Duration
-	// Loss is the share of packets that is lost at any load, and FullLoss the further share that a full link drops.
+	// Loss is the fraction of packets lost regardless of load. FullLoss is the additional fraction lost when the link
+	// is saturated.
 	Loss, FullLoss float64
 
 	mu sync.Mutex
 	// demand is the sum of the rates that the connections would reach on an idle link.
 	demand  float64
 	senders int
-	// packetsLost has the fraction of a packet that is not yet charged to a connection.
+	// packetsLost accumulates fractional packet losses that have not yet been attributed to a connection.
 	packetsLost float64
 }
 
@@ -57,7 +58,8 @@ func (l *Link) Dial() *Conn {
 	return &Conn{link: l, stats: congestion.Stats{Bytes: 1, RTT: rtt, MinRTT: rtt}}
 }
 
-// Deliver moves size bytes at no more than maxRate bytes per second. It reports whether it finished before ctx ended.
+// Deliver simulates transferring size bytes at up to maxRate bytes per second. It reports whether it finished before
+// ctx was done.
 func (c *Conn) Deliver(ctx context.Context, size, maxRate float64) bool {
 	c.link.addSenders(1, maxRate)
 	defer c.link.addSenders(-1, maxRate)
@@ -75,7 +77,7 @@ func (l *Link) addSenders(n int, maxRate float64) {
 	l.demand += float64(n) * maxRate
 }
 
-// advance delivers one step's worth of the remaining bytes, and returns their number.
+// advance simulates one time step and returns how many of the remaining bytes were delivered.
 func (c *Conn) advance(remaining, rate float64) float64 {
 	l := c.link
 	l.mu.Lock()

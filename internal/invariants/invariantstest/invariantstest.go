@@ -14,20 +14,22 @@ import (
 
 func init() { invariants.Report.Store(new(exit)) }
 
-// exit ends the process. A supervisor would recover a panic and restart the actor, and the test might then pass.
+// exit reports an invariant violation and terminates the process. It does not panic, because a supervisor would recover
+// and restart the actor, and the test might then pass.
 func exit(err error) {
 	fmt.Fprintf(os.Stderr, "FAIL: an invariant does not hold: %v\n\n%s", err, debug.Stack())
 	os.Exit(2)
 }
 
-// TurnOff turns the recounts off until the end of a test that measures costs. The test must not be parallel.
+// TurnOff disables invariant checks until the end of the test, so that they do not distort cost measurements. The test
+// must not be parallel.
 func TurnOff(tb testing.TB) {
 	before := invariants.Report.Swap(nil)
 	tb.Cleanup(func() { invariants.Report.Store(before) })
 }
 
-// WantViolation fails the test unless a recount during step finds an error that contains want. The test must not
-// be parallel.
+// WantViolation calls step and fails the test unless an invariant check reports an error that contains want. The test
+// must not be parallel.
 func WantViolation(t *testing.T, want string, step func()) {
 	t.Helper()
 	var found error

@@ -80,8 +80,7 @@ func parseLine(line string) (cookie, bool) {
 
 func isBool(s string) bool { return strings.EqualFold(s, "TRUE") || strings.EqualFold(s, "FALSE") }
 
-// File returns the cookies that have not expired in the format of [Jar.Load]. As in curl, that includes
-// session cookies.
+// File returns the unexpired cookies in the format that [Jar.Load] reads. As in curl, session cookies are included.
 func (j *Jar) File() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()

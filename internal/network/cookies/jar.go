@@ -22,7 +22,7 @@ const (
 	// bytes.
 	maxCookie = 4 << 10
 	maxHeader = 8 << 10
-	// maxPerDomain and maxDomains bound what servers can store.
+	// maxPerDomain and maxDomains limit the number of cookies that servers can store.
 	maxPerDomain = 180
 	maxDomains   = 10_000
 )
@@ -44,8 +44,8 @@ func (c *cookie) expired(now time.Time) bool { return !c.expires.IsZero() && !c.
 type Jar struct {
 	// Stored, if not nil, is called with the arguments of each Store call that has cookies.
 	Stored func(u *url.URL, setCookie []string)
-	// Shared makes all requests and their redirects use this jar directly, instead of a copy each.
-	// See [Jar.ForChain].
+	// Shared makes all requests and their redirects use this jar directly, instead of each getting its own copy. See
+	// [Jar.ForChain].
 	Shared bool
 
 	mu       sync.Mutex
@@ -57,9 +57,9 @@ type Jar struct {
 	borrowed bool
 }
 
-// ForChain returns the jar for one request and its redirects. Unless j.Shared is set, it is a copy of j, because a
-// server may store the requested file in a session cookie, which concurrent downloads must not share. In that case j
-// must not be modified after the first call. j may be nil.
+// ForChain returns the jar to use for a single request and its redirects. If j.Shared is set, that is j itself.
+// Otherwise it is a copy, because a server may track the requested file in a session cookie, which concurrent downloads
+// must not share; j must then not be modified after the first call. j may be nil.
 func (j *Jar) ForChain() *Jar {
 	switch {
 	case j == nil:
@@ -121,9 +121,9 @@ func (j *Jar) put(c cookie, perDomain, domains int) {
 	j.byDomain[c.domain] = append(all, c)
 }
 
-// Header returns the Cookie header for a request, or "". given is the request's existing Cookie
-// header. The cookies in given are kept, except those that were loaded from the jar's file: the jar
-// decides again which of those apply to u.
+// Header returns the Cookie header for a request to u, or "" if there are no cookies. given is the request's existing
+// Cookie header. Its cookies are kept, except for those that came from the jar's file, which are included only if they
+// apply to u.
 func (j *Jar) Header(u *url.URL, given string) string {
 	j.mu.Lock()
 	defer j.mu.Unlock()

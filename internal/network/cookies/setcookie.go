@@ -10,11 +10,11 @@ import (
 	"golang.org/x/net/publicsuffix"
 )
 
-// maxAge is the longest lifetime of a cookie with Max-Age, as in browsers.
+// maxAge caps the lifetime that a cookie can request with Max-Age, as browsers do.
 const maxAge = 400 * 24 * time.Hour
 
-// parseSetCookie parses the value of Set-Cookie (RFC 6265, section 5.2). Domain and path of the result
-// may be empty.
+// parseSetCookie parses a Set-Cookie header value (RFC 6265, section 5.2). The returned cookie's domain and path may be
+// empty.
 func parseSetCookie(line string, now time.Time) (cookie, bool) {
 	pair, attributes, _ := strings.Cut(line, ";")
 	name, value, found := strings.Cut(pair, "=")
@@ -57,7 +57,7 @@ func (c *cookie) valid() bool {
 		!strings.ContainsFunc(c.name+c.value+c.path+c.domain, isControl)
 }
 
-// parseDate parses the usual forms of Expires, and returns zero for others.
+// parseDate parses an Expires attribute in one of the common formats. It returns the zero time for any other format.
 func parseDate(text string) time.Time {
 	if _, date, found := strings.Cut(text, ","); found {
 		text = date

@@ -9,11 +9,11 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// responseHeader is a status line with its fields.
+// responseHeader holds the parsed status line and header fields of a response.
 type responseHeader struct {
 	status int
 	http10 bool
-	// length is -1 without a Content-Length.
+	// length is the Content-Length, or -1 if there is none.
 	length  int64
 	chunked bool
 	// digests lists the digest fields declared in the Trailer header.
@@ -24,7 +24,7 @@ type responseHeader struct {
 
 type field struct{ name, value string }
 
-// parseHeader parses lines that end with a bare line feed.
+// parseHeader parses a response header whose lines are terminated by LF rather than CRLF.
 func parseHeader(lines []byte) (responseHeader, error) {
 	if bytes.IndexByte(lines, 0) >= 0 {
 		return responseHeader{}, invalid("header contains a NUL byte")
@@ -111,8 +111,8 @@ func parseFields(lines string) ([]field, error) {
 
 func isControl(r rune) bool { return (r < ' ' && r != '\t') || r == 0x7f }
 
-// withoutControls replaces each control character, and each fold with its indentation, by a space.
-// Bytes that are not UTF-8 are kept.
+// withoutControls unfolds a multi-line header value and replaces control characters with spaces. Invalid UTF-8 is
+// preserved.
 func withoutControls(value string) string {
 	out := make([]byte, 0, len(value))
 	for line := range strings.SplitSeq(value, "\n") {
@@ -143,7 +143,8 @@ func (h *responseHeader) parseCodings(value string) error {
 	return nil
 }
 
-// parseLengths accepts a repeated length (RFC 9110, section 8.6).
+// parseLengths parses the Content-Length values. The length may be repeated as long as all values are equal (RFC 9110,
+// section 8.6).
 func (h *responseHeader) parseLengths(values []string) error {
 	for _, value := range values {
 		n, err := strconv.ParseUint(strings.Trim(value, " \t"), 10, 63)
@@ -158,7 +159,7 @@ func (h *responseHeader) parseLengths(values []string) error {
 	return nil
 }
 
-// appendTo appends the strict form of the header, without the reason phrase.
+// appendTo appends the header to out in strict HTTP/1.x syntax, omitting the reason phrase.
 func (h *responseHeader) appendTo(out []byte) []byte {
 	version := "HTTP/1.1 "
 	if h.http10 && !h.chunked { // net/http ignores chunked encoding in HTTP/1.0

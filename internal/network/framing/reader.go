@@ -38,15 +38,15 @@ const (
 	nextChunk
 )
 
-// Reader reads the responses on one connection. It drops chunk extensions, and keeps only the
-// digests of a trailer.
+// Reader reads HTTP responses from a single connection. It drops chunk extensions and all trailer fields other than
+// digests.
 type Reader struct {
 	in        *bufio.Reader
 	maxHeader int
 	toHEAD    atomic.Bool
 
-	// Read first returns the bytes in rewritten, then passes left bytes of input through unchanged, and then parses the
-	// part of the response indicated by next.
+	// Read first returns the bytes in rewritten, which hold a normalized header or chunk line. It then passes through
+	// left bytes of input unchanged, and then parses the part of the response given by next.
 	rewritten []byte
 	left      int64
 	next      part
@@ -143,8 +143,8 @@ func (r *Reader) checkStart() error {
 	return nil
 }
 
-// readLines reads up to an empty line, and returns the lines before it, each with a bare line feed.
-// They are valid until the next call.
+// readLines reads until it finds an empty line and returns the preceding lines, each terminated by LF. The result is
+// valid only until the next call.
 func (r *Reader) readLines(what string) ([]byte, error) {
 	lines := r.lines[:0]
 	for total := 0; ; {
@@ -225,7 +225,7 @@ func (r *Reader) readChunkStart() error {
 	return nil
 }
 
-// emit sets the bytes that Read delivers next. Their memory is reused unless it is unusually large.
+// emit sets out as the next data for Read to return. The slice is kept for reuse unless it is unusually large.
 func (r *Reader) emit(out []byte) {
 	r.rewritten = out
 	if cap(out) <= maxChunkLine {

@@ -14,7 +14,7 @@ func isDigest(name string) bool {
 	return slices.Contains([]string{"repr-digest", "content-digest", "digest", "content-md5"}, strings.ToLower(name))
 }
 
-// announcedDigests returns the names of digests in the value of a Trailer field.
+// announcedDigests returns the digest field names listed in a Trailer header value.
 func announcedDigests(value string) []string {
 	var names []string
 	for name := range strings.SplitSeq(value, ",") {
@@ -25,7 +25,7 @@ func announcedDigests(value string) []string {
 	return names
 }
 
-// appendDigests appends the digests among the lines of a trailer. Other lines may be malformed.
+// appendDigests appends the digest fields of a trailer to out. All other lines are skipped, even if they are malformed.
 func appendDigests(out, lines []byte) ([]byte, error) {
 	start := len(out)
 	for line := range strings.Lines(string(lines)) {
