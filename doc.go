@@ -19,8 +19,8 @@
 // completes it. Without an ID, repeating a call that already returned creates new transfers, unless it requests the same unfinished
 // downloads. With a Manager from New, uploads and finished downloads are matched only by ID after a crash.
 //
-// While a server is unreachable or responds with 5xx, transfers stay Queued and are retried; they fail only after 14 days
-// without progress. Canceling a context stops the call but not the transfer. All methods are safe for concurrent use.
+// While a server is unreachable or responds with 5xx, transfers stay Queued; they fail only after 14 days without
+// progress. Canceling a context stops the call but not the transfer. All methods are safe for concurrent use.
 //
 // Errors from Start and Wait match fs.ErrNotExist (missing source, status 404 or 410),
 // fs.ErrPermission (401 or 403) and fs.ErrExist (destination exists). client.CodeOf returns the error code.

@@ -24,19 +24,18 @@ const startTimeout = time.Minute
 
 var errAbandoned = errors.New("transfer was never started; call StartGroup again, or cancel the transfer")
 
-// Group specifies actions that run once after all of the group's transfers have finished, successfully or not, even if
-// your program has exited by then. Run may name your own program, which can then open the same folder and find the
-// members with Manager.Transfers. The program is rerun only if a reboot interrupts it. If it fails, Attention is set on
-// the members. On a service, the operator defines the commands and the "desktop" notification channel, and a failed
-// command is retried.
+// Group specifies actions that run once after all its transfers finish, successfully or not, even if your program has
+// exited. Run may name your own program, which can open the same folder and find the members with Manager.Transfers. It
+// is rerun only if a reboot interrupts it. If it fails, Attention is set on the members. On a service, the operator
+// defines the commands and the "desktop" channel, and a failed command is retried.
 type Group struct {
 	ID               string // optional: letters, digits and "_-"; makes StartGroup idempotent
 	Run              string // optional: a name in Options.Commands; the program receives ID in $GODWIT_GROUP
 	Success, Failure string // optional desktop notifications of up to 256 bytes, with {total}, {completed} and {failed}
 }
 
-// StartGroup starts all requests, or none if any is rejected. It returns their transfers in the same order. An empty
-// group is allowed, but only a service runs its command and sends its notification.
+// StartGroup starts all requests, or none if any is rejected, and returns their transfers in order. Only a service runs
+// the actions of an empty group.
 func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) (members []*Transfer, err error) {
 	if g.ID != "" {
 		return m.startGroup(ctx, g, rs)
@@ -284,9 +283,9 @@ func (g Group) message() *pb.CompletionGroup {
 	return group
 }
 
-// RetryGroup retries a finished group's failed transfers, and then repeats its Run command and its notification. The
-// transfers keep their IDs and move to a new group, named id+"-r1" on the first call, id+"-r2" on the second, and so
-// on. Transfers that you retried yourself also move. It fails if no transfer failed.
+// RetryGroup retries a finished group's failed transfers, and then repeats its Run command and notification. They keep
+// their IDs and move to a new group, id+"-r1", then id+"-r2" and so on, as do transfers that you retried yourself. It
+// fails if no transfer failed.
 func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	rounds, err := m.rounds(ctx, id)
 	if err == nil {
@@ -301,8 +300,8 @@ func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	return translate(err)
 }
 
-// CancelGroup cancels a group's Run command and notification. Its transfers continue. It fails if they are all
-// finished. To cancel a retry, pass the ID in Transfer.Group.
+// CancelGroup cancels a group's Run command and notification, but not its transfers. It fails if they all finished. For
+// a retry, pass Transfer.Group.
 func (m *Manager) CancelGroup(ctx context.Context, id string) error {
 	return translate(errorOnly(m.client.CancelCompletionGroup(ctx, id)))
 }

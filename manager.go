@@ -21,15 +21,15 @@ type Manager struct {
 	endWaits context.CancelFunc
 }
 
-// New returns a Manager that uses a service or an embedded engine. Paths refer to the service's machine, and must be
-// absolute. With a service older than version 0.7.0, Start and StartGroup fail with ErrOutdated.
+// New returns a Manager that uses a service (0.7.0 or later, or starting fails with ErrOutdated) or an embedded engine.
+// Paths are absolute, on its machine.
 func New(c *client.Client) *Manager {
 	m := &Manager{client: c, journal: journal.Journal{IsInterrupted: isInterruption}}
 	m.open, m.endWaits = context.WithCancel(context.Background())
 	return m
 }
 
-// Start submits a transfer. Once it returns, the transfer runs independently of this program.
+// Start submits a transfer, which then runs independently of this program.
 func (m *Manager) Start(ctx context.Context, r Request) (*Transfer, error) {
 	t, err := m.message(r)
 	if err != nil {
@@ -78,8 +78,8 @@ func (m *Manager) createQueue(ctx context.Context, name string) error {
 	return translate(err)
 }
 
-// Transfers yields every unacknowledged transfer, oldest first, including transfers that finished within the last year.
-// Transfers from the same StartGroup call are in no particular order.
+// Transfers yields every unacknowledged transfer of the last year, and all unfinished ones, oldest first. A StartGroup
+// call's transfers are unordered.
 func (m *Manager) Transfers(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		attention := map[string]error{}
@@ -107,7 +107,7 @@ func (m *Manager) Get(ctx context.Context, id string) (*Transfer, error) {
 // Client returns the underlying client, which provides the full API.
 func (m *Manager) Client() *client.Client { return m.client }
 
-// Close makes pending Wait and Watch calls fail with ErrClosed. Transfers continue.
+// Close makes Wait and Watch fail with ErrClosed. Transfers continue.
 func (m *Manager) Close() error {
 	m.endWaits()
 	if m.relay != nil {

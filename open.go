@@ -26,9 +26,8 @@ type Options struct {
 // Requests may use relative paths. Several programs may open the same dir at once. The context applies only to startup,
 // and opts may be nil.
 //
-// A started group keeps its command, unless a path in that command is missing, for example after an upgrade. Open then
-// substitutes the command of the same name in Options.Commands, and runs it if the old command already failed because
-// it was not found.
+// If a path in a started group's command is missing, as after an upgrade, Open substitutes the command of the same name
+// in Options.Commands, and runs it if the old one already failed for that reason.
 func Open(ctx context.Context, dir string, opts *Options) (*Manager, error) {
 	if opts == nil {
 		opts = &Options{}

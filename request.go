@@ -24,8 +24,8 @@ const defaultRetryFor = 14 * 24 * time.Hour
 // keepLabel marks transfers started by an application. A node keeps such a transfer until it is acknowledged.
 const keepLabel = "godwit/keep"
 
-// Request describes a download of URL to Path, or an upload. ID and Queue must begin with a letter or a digit. A URL
-// with the scheme "file" copies a local file, so validate untrusted URLs.
+// Request describes a download of URL to Path, or an upload. ID and Queue begin with a letter or digit. Validate
+// untrusted URLs, which may name files.
 type Request struct {
 	ID           string             // optional: letters, digits and "_.-"; makes Start idempotent
 	URL, Path    string             // Path is a file path; a download to "folder/" is named after its source
@@ -43,7 +43,7 @@ type Request struct {
 	Edit         func(*pb.Transfer) `json:"-"` // optional hook to set any other API option
 }
 
-// Part is a form field. Its value is either Text or the content of the file at Path.
+// Part is a form field whose value is Text or the content of the file at Path.
 type Part struct{ Name, Text, Path string }
 
 // message converts a Request to its protobuf form.

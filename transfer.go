@@ -35,9 +35,8 @@ const (
 // Ended reports whether the status is Completed, Failed or Canceled.
 func (s Status) Ended() bool { return s == Completed || s == Failed || s == Canceled }
 
-// Transfer is an immutable snapshot of a transfer's state and a handle for controlling it. Wait, Watch and Manager.Get
-// return newer snapshots. Its methods may be called only on values returned by a Manager, and they act on whichever
-// transfer currently has the same ID.
+// Transfer is an immutable snapshot of a transfer, which only a Manager can create. Wait, Watch and Manager.Get return
+// newer snapshots. Its methods act on whichever transfer currently has the same ID.
 type Transfer struct {
 	ID, Path, Group string            // Path is absolute, or "" for a form; Group is a Group.ID, or ""
 	Labels          map[string]string // copied from Request.Labels
@@ -125,9 +124,8 @@ func pathOf(end *pb.Endpoint) string {
 
 var escape = lazyregexp.New(`%[[:xdigit:]]{2}`)
 
-// Wait blocks until the transfer finishes, even if it is paused, and returns its last known state, which is never nil.
-// The error is nil only if the transfer completed. If the error is non-nil and the state's status is neither Failed nor
-// Canceled, the call to Wait failed, not the transfer.
+// Wait blocks until the transfer finishes, even if it is paused, and returns its last known state, never nil. The error
+// is nil only if it completed. With an error and a status other than Failed or Canceled, only the call failed.
 func (t *Transfer) Wait(ctx context.Context) (last *Transfer, err error) {
 	for last, err = range t.Watch(ctx) {
 	}
@@ -200,8 +198,8 @@ func (t *Transfer) Renew(ctx context.Context, url string) error {
 	return t.Resume(ctx)
 }
 
-// MakeCurrent moves the transfer to the front of its queue. The transfers that were ahead of it give up their turn and
-// move to the back. It returns ErrUnknown if the transfer is finished.
+// MakeCurrent moves the transfer to the front of its queue, and those ahead of it to the back. It returns ErrUnknown if
+// the transfer is finished.
 func (t *Transfer) MakeCurrent(ctx context.Context) error {
 	move := &pb.MoveTransferRequest{Name: t.queue, Id: t.ID, Where: pb.MoveTransferRequest_PLAY_FROM_HERE}
 	return errorOnly(t.m.client.MoveTransfer(ctx, move))
@@ -213,7 +211,7 @@ func (t *Transfer) Acknowledge(ctx context.Context) error {
 	return errorOnly(t.m.client.Acknowledge(ctx, t.ID))
 }
 
-// Pause stops the transfer until Resume, even across restarts. Its partial data is kept.
+// Pause stops the transfer until Resume, even across restarts. Data is kept.
 func (t *Transfer) Pause(ctx context.Context) error {
 	err := errorOnly(t.m.client.Pause(ctx, t.ID))
 	if client.CodeOf(err) != "state.conflict" || t.Group == "" || t.Status != Queued {

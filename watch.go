@@ -6,10 +6,9 @@ import (
 	"reflect"
 )
 
-// Watch yields the current state of each transfer listed by Transfers, followed by every state change, including those
-// of new transfers. It uses a single connection. A transfer's error is reported in Transfer.Err; a later failure of
-// Group.Run is not reported. The sequence ends only when ctx is done, Close is called or the service becomes
-// unreachable, and then yields a nil transfer and an error.
+// Watch yields the state of each transfer listed by Transfers, and then every change, including new transfers, over a
+// single connection. A transfer's error is in Transfer.Err; a later failure of Group.Run is not reported. The sequence
+// ends, with a nil transfer and an error, only when ctx is done, Close is called or the service becomes unreachable.
 func (m *Manager) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		ctx, cancel := m.untilClosed(ctx)
