@@ -133,6 +133,47 @@ func TestDisplacementBy(t *testing.T) {
 	}
 }
 
+func TestYieldsEntirely(t *testing.T) {
+	const newInput = "file:///spool/new"
+	for name, c := range map[string]struct {
+		change func(*State)
+		want   bool
+	}{
+		"no retries":      {func(s *State) { s.Spec.Retries = 0 }, true},
+		"default retries": {func(s *State) { s.Spec.Retries = request.DefaultRetries }, true},
+
+		"running":          {func(s *State) { s.Stalled = false }, false},
+		"completed":        {func(s *State) { s.Phase = PhaseCompleted }, false},
+		"a retry left":     {func(s *State) { s.Outages = s.Spec.Retries }, false},
+		"half stored":      {func(s *State) { s.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10}) }, false},
+		"began an upload":  {func(s *State) { s.Gen.Upload.ID = "upload" }, false},
+		"awaits space":     {func(s *State) { s.Err = errcode.Errorf(errcode.StoreFull, "full") }, false},
+		"with --retry-for": {func(s *State) { s.Spec.RetryFor = time.Hour }, false},
+		"a file":           {func(s *State) { s.Spec.Outgoing.Spooled = false }, false},
+		"the same input":   {func(s *State) { s.Spec.Source = place.EndAt(newInput) }, false},
+		"interrupted": {func(s *State) {
+			s.Phase = PhasePaused
+			s.Pauses = append(s.Pauses, PauseSystemPolicy)
+			s.Outages = 0
+			s.Err = nil
+		}, false},
+	} {
+		r := newLongRetryRun(t, 0)
+		r.Spec.Outgoing.Spooled = true
+		r.Spec.Retries = 2
+		r.Stalled = true
+		r.Outages = request.DefaultRetries + 1
+		r.Err = errcode.Errorf(errcode.StoreUnavailable, "down")
+		c.change(&r.State)
+		later := &State{Phase: PhaseQueued, Created: r.now}
+		later.Spec.Source = place.EndAt(newInput)
+		later.Spec.Outgoing.Spooled = true
+		if got := r.YieldsEntirely(later); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
 func TestInputRecordsItsLastRetryOfPublishing(t *testing.T) {
 	r := newLongRetryRun(t, 0)
 	r.Spec.Outgoing.Spooled = true

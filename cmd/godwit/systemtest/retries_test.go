@@ -119,3 +119,70 @@ func TestScriptStopsWaitingAndKeepsInput(t *testing.T) {
 		})
 	}
 }
+
+func TestKeptInputDoesNotBlockTheNextRun(t *testing.T) {
+	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	const (
+		fixed     = "s3://bucket/dump --id nightly"
+		overwrite = fixed + " --if-exists overwrite"
+		conflict  = 5
+	)
+	for name, c := range map[string]struct {
+		first, second string
+		// up is set if the bucket is available for the first run, and outages is the number of runs that find it down.
+		up              bool
+		outages         int
+		large, fallback bool
+		code            int
+	}{
+		"same ID":                 {first: fixed, second: fixed, outages: 1},
+		"same ID, new key":        {first: "s3://bucket/old --id nightly", second: fixed, outages: 1},
+		"same ID, two outages":    {first: fixed, second: fixed, outages: 2},
+		"overwrite, two outages":  {first: overwrite, second: overwrite, outages: 2},
+		"large, two outages":      {first: overwrite, second: overwrite, outages: 2, large: true},
+		"other endpoint":          {first: "s3://bucket/dump", second: "s3://bucket/dump", outages: 1, fallback: true},
+		"same ID, other endpoint": {first: overwrite, second: overwrite, outages: 1, large: true, fallback: true},
+
+		"completed":                   {first: overwrite, second: overwrite, up: true, code: conflict},
+		"not started":                 {first: fixed + " --no-start", second: fixed, up: true, code: conflict},
+		"not started, other endpoint": {first: fixed + " --no-start", second: "s3://bucket/dump", up: true, fallback: true, code: conflict},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newCopyWorld(t)
+			put := func(want int, args, input string) {
+				t.Helper()
+				var out lockedBuffer
+				all := append(strings.Fields("put - --retries 0 "+args), "--data-dir", w.data)
+				if code := run(t.Context(), all, strings.NewReader(input), &out, &out); code != want {
+					t.Fatalf("put - %s: got exit code %d, want %d:\n%s", args, code, want, out.String())
+				}
+			}
+			input := "first"
+			if c.large {
+				input = string(noise(1, 20<<20))
+			}
+			if c.up {
+				put(0, c.first, input)
+			}
+			for range c.outages {
+				w.failRequests("", math.MaxInt32)
+				put(1, c.first, input)
+			}
+			if c.fallback {
+				t.Setenv("AWS_ENDPOINT_URL", s3test.NewFake(t).Endpoint)
+			} else if c.outages > 0 {
+				w.failRequests("", 0)
+			}
+			put(c.code, c.second, "second")
+			if c.code != 0 {
+				return
+			}
+			if got := w.godwit(t, 0, "get", "-q", "s3://bucket/dump", "-O", "-"); got != "second" {
+				t.Errorf("got %.20q, want the second input", got)
+			}
+		})
+	}
+}

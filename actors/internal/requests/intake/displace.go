@@ -59,6 +59,9 @@ func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, reques
 	if err != nil {
 		return "", false
 	}
+	if len(page.Transfers) == 0 && requested {
+		return in.freeAtOtherEndpoint(ctx, q, t), true
+	}
 	for _, conflicting := range page.Transfers {
 		if conflicting.State.AwaitsContent() && retry.Sleep(ctx, displaceDelay) != nil {
 			return "", false
@@ -68,6 +71,34 @@ func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, reques
 		}
 	}
 	return displaced, true // the conflicting transfer may also have finished by now
+}
+
+// freeAtOtherEndpoint cancels a transfer that matches q but writes to another endpoint, if it yields to later. Such a
+// transfer keeps the destination busy, because an endpoint from the environment is not part of the destination key. It
+// returns the ID of the canceled transfer, or "".
+func (in *Intake) freeAtOtherEndpoint(ctx context.Context, q index.Query, later *transfer.State) string {
+	q.Destinations = []string{q.Destination} // unlike Destination, this matches every endpoint
+	q.Destination = ""
+	earlier, _ := in.first(ctx, q, func(s *transfer.State) bool { return s.YieldsEntirely(later) })
+	if earlier == nil || !in.displace(ctx, earlier.State.Spec.ID, later, true) {
+		return ""
+	}
+	return earlier.State.Spec.ID
+}
+
+// freeID cancels and deletes the transfer that has the same ID as later, if it yields to later, and reports whether it
+// did. A member of a completion group keeps its ID, because the group refers to it.
+func (in *Intake) freeID(ctx context.Context, later *transfer.State) bool {
+	id := later.Spec.ID
+	view, err := in.Router.Get(ctx, id)
+	if err != nil || view.State.Spec.CompletionGroup != "" || !view.State.YieldsEntirely(later) {
+		return false
+	}
+	if !in.displace(ctx, id, later, true) {
+		return false
+	}
+	_, err = in.Router.Command(ctx, id, transfer.Purge{}, "")
+	return err == nil
 }
 
 // isKnownAsFile reports whether an earlier upload has shown that t's destination URL names a single file, rather than

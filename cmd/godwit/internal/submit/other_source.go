@@ -106,7 +106,11 @@ func (q *acquirer) withNameConflictRetry(ctx context.Context, want *pb.Transfer,
 // createTransfer creates a transfer and prints a message if the node canceled a conflicting one.
 func (q *acquirer) createTransfer(ctx context.Context, want *pb.Transfer) (*pb.Transfer, error) {
 	t, err := q.withNameConflictRetry(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
-	if earlier := t.GetDisplaced(); earlier != "" {
+	switch earlier := t.GetDisplaced(); earlier {
+	case "":
+	case t.GetId():
+		q.note(fmt.Sprintf("%s: replaced unfinished transfer %s and deleted its input", progress.Name(t), cli.Printable(earlier)))
+	default:
 		q.note(fmt.Sprintf("%s: canceled unfinished transfer %s to the same destination", progress.Name(t), cli.Printable(earlier)))
 	}
 	return t, err
