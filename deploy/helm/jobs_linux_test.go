@@ -124,6 +124,8 @@ func (r *release) checkCronJob(server *exports) {
 		content[i] = byte(random.Uint32())
 	}
 	r.write("www/exports/large.bin", string(content))
+	// A sync downloads a recently modified file again to compare it, and would then copy the zeros.
+	r.sh("touch -d '1 hour ago' www/exports/large.bin")
 	r.write("www/exports/old.csv", "old")
 	r.sh("kubectl create --validate=strict --filename examples/cronjob.yaml; kubectl create job night --from cronjob/mirror")
 	mirror := filepath.Join(r.claim("mirror"), "exports")
@@ -143,9 +145,10 @@ func (r *release) checkCronJob(server *exports) {
 	}
 	server.stall.Store(false)
 	server.blank.Store(true)
-	r.startJobPod("night", "replacement").awaitSuccess()
+	replacement := r.startJobPod("night", "replacement")
+	replacement.awaitSuccess()
 	if got, err := os.ReadFile(filepath.Join(mirror, "large.bin")); !bytes.Equal(got, content) {
-		r.Errorf("the next pod did not resume: the file differs from its source (error: %v)", err)
+		r.Errorf("the next pod did not resume: the file differs from its source (error: %v)\n%s\n%s", err, evicted.output(), replacement.output())
 	}
 	server.blank.Store(false)
 
