@@ -20,14 +20,23 @@ import (
 	"godwit/transfer/place"
 )
 
+// longOutput is the number of bytes after which the output pipe is enlarged. With shorter output, the pipe's size can
+// decide whether godwit notices that a reader such as head has exited, and so affects the exit code.
+const longOutput = 16 << 20
+
 // pipeWriter is a writer that records whether it was written to and whether the reader closed the pipe.
 type pipeWriter struct {
 	w            io.Writer
+	written      int64
 	used, closed bool
 }
 
 func (p *pipeWriter) Write(data []byte) (int, error) {
 	n, err := p.w.Write(data)
+	if p.written < longOutput && p.written+int64(n) >= longOutput {
+		growPipe(p.w)
+	}
+	p.written += int64(n)
 	p.used = true
 	p.closed = errors.Is(err, syscall.EPIPE)
 	if errors.Is(err, syscall.ENOSPC) {
