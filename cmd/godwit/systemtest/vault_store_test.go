@@ -18,6 +18,7 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/internal/hostgate"
+	"godwit/internal/outflow"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
@@ -416,5 +417,8 @@ func (s *vaultSink) Commit(ctx context.Context) (backend.Part, error) {
 	part := s.part
 	part.Size = s.Len()
 	part.CRC64 = crc64nvme.Checksum(s.Bytes())
-	return s.vault.storePart(ctx, s.up, part, s.Bytes())
+	flow := outflow.Begin(ctx, part.Size)
+	part, err := s.vault.storePart(ctx, s.up, part, s.Bytes())
+	flow.End(err == nil)
+	return part, err
 }
