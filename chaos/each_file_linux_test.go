@@ -44,7 +44,7 @@ func TestEachFileExample(t *testing.T) {
 	folder := t.TempDir()
 	drop := nodes.Files(folder) + "/drop/"
 	in := nodes.Files(folder) + "/in/"
-	work := nodes.Files(folder) + "/work/"
+	work := nodes.Files(folder) + "/jobs/"
 	for _, path := range []string{drop, in, work} {
 		check(os.MkdirAll(path, 0o700))
 	}
