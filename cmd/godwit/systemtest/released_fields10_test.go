@@ -3,7 +3,9 @@
 package systemtest
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/http"
 	"os"
@@ -21,6 +23,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/client"
+	"godwit/node/health/shortage"
 	"godwit/node/secret"
 	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
@@ -30,7 +33,7 @@ import (
 )
 
 // This file covers fields that 0.10.0 added without a new format, and those of 0.9.0 that its own archive lacks. A killed
-// service has them in the data folder "fields10", and an interrupted download to standard output in "stdout".
+// service has them in the data folder "fields10", and downloads to standard output have them in "stdout" and "window".
 
 var fields10 = []string{
 	// Added in 0.9.0.
@@ -45,6 +48,9 @@ var fields10 = []string{
 // stdoutDownload has an absolute data folder, because the record has the path of the buffer file.
 var stdoutDownload = []string{"get", releasedURL("piped"), "-O", "-", "--data-dir", "/proc/self/cwd/stdout"}
 
+// windowDownload is like stdoutDownload, but its file is larger than its share of the disk.
+var windowDownload = []string{"get", releasedURL(windowName), "-O", "-", "--data-dir", "/proc/self/cwd/window"}
+
 // startFields10 starts a node that keeps its records however old the archive is.
 func (r *released) startFields10(name string) (string, func(os.Signal)) {
 	return r.startNode("--name", name, "--data-dir", "fields10", "--retention", "876000h", "--api-token-file", "root.token", "--config", "sso.yaml")
@@ -52,6 +58,7 @@ func (r *released) startFields10(name string) (string, func(os.Signal)) {
 
 func (r *released) writeFields10() {
 	r.interrupt(syscall.SIGINT, "stdout", "", stdoutDownload...)
+	r.writeWindow()
 	r.writeIssuer()
 	r.writeDeadNodes()
 	r.writeRollback()
@@ -66,6 +73,7 @@ func (r *released) writeFields10() {
 	r.writeRuns(func(args ...string) []string {
 		return append(args, "--server", address, "--api-token-file", "sso.token")
 	})
+	r.writeScheduledRun(c, address)
 	r.remove("sso.token")
 }
 
@@ -74,7 +82,12 @@ func (r *released) finishFields10() {
 	if r.must(stdoutDownload...) != string(releasedFile("piped")) {
 		r.Error("the download to standard output has wrong content")
 	}
+	r.checkStored("window", "Generation.discarded")
+	if r.must(windowDownload...) != string(releasedFile(windowName)) {
+		r.Error("the download whose start was discarded has wrong content")
+	}
 	r.must("state", "fsck", "--data-dir", "fields10")
+	r.checkStored("fields10", "Spec.parent_scheduled") // the sync deletes this record when it has the file
 	address, stop := r.startFields10("n1")
 	defer r.checkStored("fields10", fields10...)
 	defer stop(syscall.SIGTERM)
@@ -86,6 +99,67 @@ func (r *released) finishFields10() {
 	r.finishGroups(c)
 	r.finishWaitingDownloads(c)
 	r.finishRuns(c)
+	r.must("sync", "watch", "scheduled", "--server", address, "--api-token-file", "root.token")
+	r.checkFile("files/scheduled/" + largeName)
+}
+
+// writeWindow kills a download to standard output that has discarded the start of its file.
+func (r *released) writeWindow() {
+	// Downloads share half of the free space, and count each other by their lock files. With this many, each gets 16 MiB.
+	free, err := shortage.FreeSpace(r.folder)
+	if err != nil {
+		r.Fatal(err)
+	}
+	for i := range int(free / (32 << 20)) {
+		lock := fmt.Sprintf("window/stdout/other%d.lock", i)
+		r.writeFile(lock, "")
+		defer r.remove(lock)
+	}
+	cmd := r.command(windowDownload...)
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		r.Fatal(err)
+	}
+	defer func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	}()
+	// The download keeps 8 MiB behind its reader, and discards in steps of 4 MiB.
+	if _, err := io.CopyN(io.Discard, out, 16<<20); err != nil {
+		r.Fatal(err)
+	}
+	partial, _ := filepath.Glob(r.path("window/stdout/.*.godwit-part"))
+	if len(partial) != 1 {
+		r.Fatalf("the partial files are %q, want one", partial)
+	}
+	file, err := os.Open(partial[0])
+	if err != nil {
+		r.Fatal(err)
+	}
+	defer file.Close()
+	// The start turns into zeros only after the record says that it is discarded.
+	for start := []byte(windowName); bytes.Contains(start, []byte(windowName)); {
+		if start, err = io.ReadAll(io.NewSectionReader(file, 0, 4096)); err != nil {
+			r.Fatal(err)
+		}
+	}
+}
+
+// writeScheduledRun returns when a scheduled sync that may wait for its server has a transfer for a large file.
+func (r *released) writeScheduledRun(c *client.Client, address string) {
+	r.must("sync", "create", "scheduled", releasedURL(""), here+"files/scheduled", "--include", largeName,
+		"--source-header", "Authorization: "+releasedToken, "--every", "1h", "--retry-for", releasedRetryFor.String(),
+		"--server", address, "--api-token-file", "root.token")
+	for {
+		for t, err := range c.List(r.Context(), &pb.ListTransfersRequest{}) {
+			if r.transfer(t, err).GetSource().GetUrl() == releasedURL(largeName) && t.GetProgress().GetBytesDone() > 0 {
+				return
+			}
+		}
+	}
 }
 
 // writeDeadNodes kills two nodes that own the shards. The node that starts next revokes the lease of each.

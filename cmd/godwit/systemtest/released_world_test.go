@@ -39,6 +39,9 @@ const releasedFileSize = 10 << 20
 // largeName is a file of twice that size, which a sync copies with a transfer of its own.
 const largeName = "large"
 
+// windowName is a file of four times that size, so that a reader can get far enough for its start to be discarded.
+const windowName = "window"
+
 // releasedIndex has the files that the index page of the server lists.
 var releasedIndex = []string{largeName, "small", "whole"}
 
@@ -46,8 +49,11 @@ var releasedIndex = []string{largeName, "small", "whole"}
 // two pages are equal.
 func releasedFile(name string) []byte {
 	size := releasedFileSize
-	if name == largeName {
+	switch name {
+	case largeName:
 		size *= 2
+	case windowName:
+		size *= 4
 	}
 	content := make([]byte, size)
 	for at := 0; at < len(content); at += 4096 {
