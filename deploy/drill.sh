@@ -187,12 +187,13 @@ kill_owner() {
 	[[ -t 0 ]] || echo
 	[[ $answer == [yY] || $answer == yes ]] || die 'canceled; no node was killed'
 	for id in "${copies[@]}"; do
-		show transfer "$id"
-		if [[ $(field status) == RUNNING && $(field owner.node) == "$victim" ]]; then
+		await "$id is not running" is_running "$id"
+		if [[ $(field owner.node) == "$victim" ]]; then
 			interrupted[${id##*-}]=$(field owner.epoch)
 		fi
 	done
 	((${#interrupted[@]} > 0)) || die "$victim runs no copy any more, and was not killed; try again"
+	set_rate 1K # saves the records, which may not show yet that a copy has moved to this node
 	show node "$victim"
 	node_epoch=$(field epoch)
 	bash -c "$command" || die 'the kill command failed'
@@ -200,6 +201,12 @@ kill_owner() {
 	for id in "${!interrupted[@]}"; do
 		await "no other node resumed file-$id.bin" was_taken_over "$group-$id"
 	done
+	((${#interrupted[@]} > 0)) || die "all copies left $victim to balance the load before it died; try again"
+}
+
+# is_running reports whether a copy has sent a request from the node that owns it.
+is_running() {
+	show transfer "$1" && [[ $(field status) == RUNNING && $(field attemptHistory.node) == "$(field owner.node)" ]]
 }
 
 # has_died reports whether the killed node is dead, has left the cluster, or was restarted since $node_epoch.
@@ -212,7 +219,7 @@ has_died() {
 }
 
 # was_taken_over reports whether another node continued a copy after the killed node died. It exits if that can no
-# longer happen.
+# longer happen. A copy that load balancing moved away just before the kill is removed from $interrupted.
 was_taken_over() {
 	local fate
 	show transfer "$1" || return 1
@@ -224,8 +231,9 @@ was_taken_over() {
 		die "the kill was a graceful stop: $victim handed its copies over; use a command that crashes it, such as kill -KILL"
 	elif [[ -z $fate || $(field owner.node) == "$victim" ]]; then # no fate: it restarted before its death was detected
 		die "$victim came back before the other nodes took over; keep it down for longer, and try again"
-	elif [[ $fate != died ]]; then
-		die "$1 was moved to balance the load, not because $victim died; try again"
+	elif [[ $fate == balanced ]]; then
+		unset "interrupted[${1##*-}]"
+		return 0
 	fi
 	return 1
 }

@@ -188,3 +188,37 @@ func TestDrillNeedsFailover_Long(t *testing.T) {
 		})
 	}
 }
+
+// TestDrillWhileCopiesMove_Long moves copies to and from the node just before it is killed, as load balancing does.
+func TestDrillWhileCopiesMove_Long(t *testing.T) {
+	speedtest.Long(t)
+	program := buildForLocal(t)
+	const uncordonOther = `for n in n1 n2; do [ $n = {} ] || "$GODWIT" node uncordon $n; done`
+	for name, kill := range map[string]string{
+		"copies arrive":           killNode + "; " + uncordonOther,
+		"copies arrive and leave": uncordonOther + "; " + killNode,
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newDrillCluster(t, program, "--nodes", "2")
+			cmd := c.drill(t, kill, "")
+			var problems bytes.Buffer
+			cmd.Stderr = &problems
+			answer, _ := cmd.StdinPipe()
+			out, _ := cmd.StdoutPipe()
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+			other := map[string]string{"n1": "n2", "n2": "n1"}
+			for lines := bufio.NewScanner(out); lines.Scan(); {
+				if victim, _, found := strings.Cut(lines.Text(), " runs a copy"); found {
+					c.call(t, "node drain "+other[victim])
+					fmt.Fprintln(answer, "y")
+				}
+			}
+			// The copies have random IDs, so all of them may belong to the other node, and return there before the kill.
+			if err := cmd.Wait(); err != nil && !strings.Contains(problems.String(), "all copies left") {
+				t.Errorf("drill.sh: %v\n%s", err, &problems)
+			}
+		})
+	}
+}
