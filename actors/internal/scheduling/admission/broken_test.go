@@ -43,12 +43,12 @@ func (r *listRun) play(t *testing.T, script string) {
 		a := r.attempt(word)
 		r.now = r.now.Add(10 * time.Millisecond)
 		isBroken, canary := r.lists.record(a, r.now)
-		if isBroken {
-			r.broken = append(r.broken, a.ID)
-		}
 		if canary != nil {
 			canary.run(t.Context())
-			canary.record(r.now)
+			isBroken = canary.record(r.now)
+		}
+		if isBroken {
+			r.broken = append(r.broken, a.ID)
 		}
 	}
 }
@@ -122,6 +122,7 @@ func TestBrokenFileDetectionRequiresHealthyHost(t *testing.T) {
 		"nothing delivered":               {500, false, "down" + rounds(20, "x"), ""},
 		"a sudden outage":                 {500, false, "+a +b down" + rounds(20, "x y"), ""},
 		"a gradual outage":                {502, false, "+a x +b y +c x +d y x +e down" + rounds(20, "x y"), ""},
+		"an outage after many strikes":    {500, false, "+a x" + rounds(5, "x") + "down" + rounds(20, "x"), ""},
 		"files recover":                   {502, false, "+a" + rounds(20, "x y . x y . x +y"), ""},
 		"a flapping host":                 {502, false, "+a" + rounds(20, "up x . x . down x . x . x"), ""},
 		"a gradual recovery":              {502, false, "+a down" + rounds(9, "v w x y") + "up +v w x y . w x y . +w x y . x y . +x y . y", ""},

@@ -290,7 +290,9 @@ func (s *slots) Receive(ctx actor.Context) {
 	case *Attempt:
 		s.onAttempt(ctx, msg)
 	case *canaryRequest:
-		msg.record(time.Now())
+		if msg.record(time.Now()) {
+			ctx.Send(msg.suspect.ReplyTo, &Broken{ID: msg.suspect.ID})
+		}
 	case *slotDue:
 		s.admit(ctx)
 	case *Progress:
