@@ -83,7 +83,7 @@ func (c Config) withDefaults() Config {
 			return call()
 		}
 	}
-	c.HTTPClient = traced{next: headerLimit{next: c.HTTPClient}}
+	c.HTTPClient = traced{next: headerLimit{next: abortingStreams{next: c.HTTPClient}}}
 	token := c.Token
 	if c.TokenFunc == nil {
 		c.TokenFunc = func(context.Context) (string, error) { return token, nil }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"sync"
 	"time"
 
@@ -113,6 +114,30 @@ func spool(ctx context.Context, s *server, first []byte, src *spoolSource) (*pb.
 		return nil, err
 	}
 	return answer.Msg.Message.(*pb.SpoolSourceResponse), nil
+}
+
+// abortingStreams ends the body of a canceled stream with an error. Connect always ends it with [io.EOF], which can
+// reach the server before the cancellation does. The server would then keep the truncated content.
+type abortingStreams struct{ next connect.HTTPClient }
+
+func (a abortingStreams) Do(r *http.Request) (*http.Response, error) {
+	if r.ContentLength < 0 {
+		r.Body = abortingBody{ReadCloser: r.Body, ctx: r.Context()}
+	}
+	return a.next.Do(r)
+}
+
+type abortingBody struct {
+	io.ReadCloser
+	ctx context.Context
+}
+
+func (b abortingBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if errors.Is(err, io.EOF) && b.ctx.Err() != nil {
+		return n, b.ctx.Err()
+	}
+	return n, err
 }
 
 // keepAlive periodically sends empty messages on stream. The caller must not use stream until stop returns.

@@ -45,6 +45,31 @@ func TestSpoolKeepsNothingOfASourceThatFails(t *testing.T) {
 	}
 }
 
+// bodyReader is an HTTP client that reads a request's body before it notices a cancellation, and sends the error.
+type bodyReader chan error
+
+func (b bodyReader) Do(r *http.Request) (*http.Response, error) {
+	_, err := io.Copy(io.Discard, r.Body)
+	b <- err
+	return nil, r.Context().Err()
+}
+
+func TestSpoolOfAFailedSourceNeverEndsNormally(t *testing.T) {
+	bodyErr := make(bodyReader, 1)
+	c, err := client.New(client.Config{Servers: []string{"node"}, HTTPClient: bodyErr})
+	if err != nil {
+		t.Fatal(err)
+	}
+	broken := errors.New("broken")
+	source := io.MultiReader(strings.NewReader(strings.Repeat("x", 300<<10)), iotest.ErrReader(broken))
+	if _, _, err := c.Spool(t.Context(), source); !errors.Is(err, broken) {
+		t.Errorf("got %v, want %v", err, broken)
+	}
+	if <-bodyErr == nil {
+		t.Error("the request ended normally, so a server would keep the truncated content")
+	}
+}
+
 func TestSpoolRepeatsOnlyWhatItHas(t *testing.T) {
 	for size, calls := range map[int]int{1000: 2, 1 << 20: 1} {
 		f := &fakeServer{}
