@@ -103,7 +103,7 @@ func (r *released) finishFields10() {
 	r.checkFile("files/scheduled/" + largeName)
 }
 
-// writeWindow kills a download to standard output that has discarded the start of its file.
+// writeWindow runs "get -O -" and kills it once it has freed the disk space of the first bytes.
 func (r *released) writeWindow() {
 	// Downloads share half of the free space, and count each other by their lock files. With this many, each gets 16 MiB.
 	free, err := shortage.FreeSpace(r.folder)
