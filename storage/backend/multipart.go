@@ -41,6 +41,9 @@ func (m Multipart) PublishFrom(ctx context.Context, r io.Reader) (Info, error) {
 			return Part{}, err
 		}
 		defer sink.Discard()
+		if sparse, ok := sink.(SparseSink); ok && m.Options.Metadata.Sparse {
+			sparse.UseHoles()
+		}
 		if _, err := sink.ReadFrom(r); err != nil || sink.Len() == 0 {
 			return Part{}, err
 		}

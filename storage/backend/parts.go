@@ -221,6 +221,12 @@ type Discarder interface {
 	FreeSpace(up Upload) int64
 }
 
+// SparseSink is a [PartSink] that can write sparse files.
+type SparseSink interface {
+	// UseHoles makes the sink store blocks of zeros as holes. Call it only if the upload began with sparse metadata.
+	UseHoles()
+}
+
 // LeftoverFinder is a [PartWriter] that can find the partial files of other uploads.
 type LeftoverFinder interface {
 	// Leftovers returns the partial files for the given location that were last written before the given time and are

@@ -8,7 +8,7 @@ import (
 )
 
 // A copy of a sparse file starts as a single hole of the final size, and only blocks that contain data are written.
-// Whether a copy is sparse need not be recorded, because a resumed copy can tell from the partial file itself.
+// Holes in a partial file do not show that its source is sparse, because parts are written in any order.
 
 // holeSize is the minimum size of a hole in bytes, equal to the typical block size.
 const holeSize = 4096

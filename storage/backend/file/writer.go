@@ -95,7 +95,6 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		_ = p.Close()
 		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
 	}
-	info, statErr := file.Stat()
 	writing := p.uploadBegun(up.ID) // the folder may have been reopened since Begin
 	return &partWriter{
 		o:       o,
@@ -107,10 +106,16 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		number:  beginning.Number,
 		offset:  beginning.Offset,
 		size:    size,
-		sparse:  statErr == nil && hasHoles(info) && beginning.Offset+size <= info.Size(),
 		length:  beginning.Size,
 		crc:     beginning.CRC64,
 	}, nil
+}
+
+// UseHoles implements [backend.SparseSink]. It has no effect beyond the end of the file, because punching a hole does not
+// extend a file.
+func (w *partWriter) UseHoles() {
+	info, err := w.file.Stat()
+	w.sparse = err == nil && w.offset+w.size <= info.Size()
 }
 
 // ReadFrom implements [backend.PartSink].

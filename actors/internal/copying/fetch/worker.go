@@ -160,6 +160,9 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 		<-w.tokens
 		return false, nil, storeErr
 	}
+	if sparse, ok := pw.(backend.SparseSink); ok && w.Gen.Metadata.Sparse {
+		sparse.UseHoles()
+	}
 	w.unstored = 0
 	w.stepBegan = time.Now()
 	w.at.Store(offset + pw.Len())
