@@ -80,6 +80,8 @@ type mixJob struct {
 	expires bool
 
 	mu sync.Mutex // guards the fields below
+	// submitting is set while the request to create the transfer may still be repeated.
+	submitting bool
 	// known is set once a node has accepted the transfer.
 	known bool
 	// last is the last observed status. final is set once the transfer finished and was verified. gone is set if no
@@ -323,6 +325,9 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 	if j.retried != nil {
 		send = insist // S25 must know exactly which transfers are members
 	}
+	j.mu.Lock()
+	j.submitting = true
+	j.mu.Unlock()
 	_, err := send(ctx, l, history.Call{
 		Op:        "create",
 		ID:        j.id,
@@ -341,6 +346,7 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.submitting = false
 	j.known = err == nil
 	j.gone = err != nil
 }

@@ -75,6 +75,7 @@ func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	j.mu.Lock()
 	changed := shown != j.shown
 	final := j.final
+	submitting := j.submitting
 	j.shown = shown
 	j.last = t.GetStatus()
 	j.known = true
@@ -83,7 +84,8 @@ func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	if final {
 		return
 	}
-	ended := client.Terminal(t.GetStatus()) && (j.retried == nil || !j.retried.willRetry(shown))
+	// Keep the output until the create call has returned, because a repeated request is refused if the output is gone.
+	ended := client.Terminal(t.GetStatus()) && !submitting && (j.retried == nil || !j.retried.willRetry(shown))
 	if changed && !ended {
 		l.m.rec.Add(history.Event{Transfer: &shown})
 	}
