@@ -269,8 +269,7 @@ func (d *Deliverer) readMember(ctx context.Context, c *groups.Completion, id str
 // retried it, unless that retry has completed. Otherwise the task's next attempt would not tell the receiver that the
 // file is missing.
 func keepFailure(c *groups.Completion, t *transfer.State) {
-	recorded := c.State.Members[t.Spec.ID] // may be empty if the group reached its quorum early
-	failed := recorded == transfer.PhaseFailed || (recorded == "" && c.State.Spec.Policy == completion.Quorum && t.Retried.After(c.State.Enabled))
+	failed := c.State.HadFailed(t.Spec.ID, t)
 	rolledBack := t.Phase == transfer.PhaseIdle && t.Spec.CompletionGroup == c.State.Spec.ID // see checkEnded
 	if failed && !rolledBack && t.Phase != transfer.PhaseFailed && t.Phase != transfer.PhaseCompleted {
 		t.Phase = transfer.PhaseFailed

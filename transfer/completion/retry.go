@@ -97,9 +97,17 @@ func (s *State) failedMembers(current Current) (failed []string) {
 			continue
 		}
 		moved := t.Spec.CompletionGroup != "" && t.Spec.CompletionGroup != s.Spec.ID
-		if t.Phase == transfer.PhaseFailed || (s.Members[id] == transfer.PhaseFailed && !moved) {
+		if t.Phase == transfer.PhaseFailed || (s.HadFailed(id, t) && !moved) {
 			failed = append(failed, id)
 		}
 	}
 	return failed
+}
+
+// HadFailed reports whether a member counts as failed in the group's outcome, although it may have been retried since.
+// t is the member's current state. A group can reach its quorum before it learns that a member has failed, in which case
+// only the retry shows the failure.
+func (s *State) HadFailed(id string, t *transfer.State) bool {
+	recorded := s.Members[id]
+	return recorded == transfer.PhaseFailed || (recorded == "" && s.Spec.Policy == Quorum && t.Retried.After(s.Enabled))
 }

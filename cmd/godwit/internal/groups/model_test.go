@@ -45,6 +45,8 @@ func TestCompletionScenarios(t *testing.T) {
 		"retry during a delivery":        "all-finished: receiver 503; add a ok; add b 404; enable; stall b; retry b; redeliver; cancel b; redeliver",
 		"quorum with a running member":   "quorum: add a ok; add b ok; add c slow; enable",
 		"retry after an early quorum":    "quorum: receiver 503; add a ok; add b ok; add c 404; enable; stall c; retry c; redeliver",
+		"quorum is met before enable":    "quorum: add a ok; add b ok; add c 404; add d 404; enable; fix c; retry c; group-retry",
+		"quorum is met after a restart":  "quorum: add a ok; add b ok; add c 404; add d 404; add e 404; enable & restart; fix c; retry c; group-retry",
 		"next night repeats a delivery":  "all-finished: receiver 503; add a ok; enable; redeliver; night; receiver 200; night",
 		"canceled group runs no task":    "all-finished on-failure: add a slow; add b 404; enable; group-rm; group-cancel & restart; group-retry; fix a",
 		"canceled group frees members":   "all-finished submit: add a ok; add b slow; group-cancel; group-cancel; enable; rm a; fix b",
