@@ -311,9 +311,13 @@ func planRestartFault(m *mix, dice *mathrand.Rand) *plannedFault {
 // operation drains, cordons or uncordons the named node.
 type operation func(c *client.Client, ctx context.Context, name string) (*pb.Node, error)
 
+// operateTimeout limits an operation. A drain waits for the small files that a sync is copying, and if the store never
+// responds to a server-side copy of one of them, that request takes two minutes to time out.
+const operateTimeout = 2*time.Minute + nodes.StartTimeout
+
 // operate retries an operation until it succeeds on some node or times out.
 func (m *mix) operate(ctx context.Context, verb operation, n *nodes.Node) error {
-	ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
+	ctx, cancel := context.WithTimeout(ctx, operateTimeout)
 	defer cancel()
 	for {
 		// Retry on errors, because the node that receives the command may be affected by another fault.
