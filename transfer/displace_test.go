@@ -141,7 +141,15 @@ func TestYieldsEntirely(t *testing.T) {
 	}{
 		"no retries":      {func(s *State) { s.Spec.Retries = 0 }, true},
 		"default retries": {func(s *State) { s.Spec.Retries = request.DefaultRetries }, true},
+		"about to start over": {func(s *State) {
+			s.Phase = PhaseQueued
+			s.Err = errcode.Errorf(errcode.UploadLost, "no such upload")
+		}, true},
 
+		"started over": {func(s *State) {
+			s.Phase = PhaseCompleting
+			s.Err = errcode.Errorf(errcode.UploadLost, "no such upload")
+		}, false},
 		"running":          {func(s *State) { s.Stalled = false }, false},
 		"completed":        {func(s *State) { s.Phase = PhaseCompleted }, false},
 		"a retry left":     {func(s *State) { s.Outages = s.Spec.Retries }, false},
