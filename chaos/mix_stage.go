@@ -34,6 +34,8 @@ func (m *mix) prepare(ctx context.Context) error {
 	if err := m.drive(ctx); err != nil {
 		return err
 	}
+	// The origin writes whole blocks, so a second of draining may yield up to one block more than its rate.
+	drained := min(mixDrain, m.opts.Rate+servers.WriteSize(m.opts.Rate))
 	var err error
 	m.rec, err = history.Create(filepath.Join(m.opts.Folder, "history.jsonl"), history.Run{
 		Scenario:   m.opts.Scenario.Name,
@@ -41,7 +43,7 @@ func (m *mix) prepare(ctx context.Context) error {
 		Nodes:      m.opts.Nodes,
 		Store:      m.opts.Store,
 		Waste:      mixWaste,
-		Drained:    mixConnections * min(mixDrain, m.opts.Rate),
+		Drained:    mixConnections * drained,
 		Memory:     mixMemory,
 		Serialized: oneByOne,
 		Simulated:  m.simulation != nil,

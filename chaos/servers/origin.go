@@ -246,9 +246,12 @@ func rangeOf(s string, size int64) (first, last int64, ok bool) {
 	return first, min(last, size-1), err == nil && last >= first
 }
 
+// WriteSize returns the number of bytes that an origin with the given rate writes at a time.
+func WriteSize(rate int64) int64 { return min(max(rate/20, 4<<10), 256<<10) }
+
 // stream sends bytes at the origin's rate and injects any fault halfway through.
 func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Content, first, last int64, e *history.Serve) {
-	buf := make([]byte, min(max(o.rate/20, 4<<10), 256<<10, (last-first)/2+1))
+	buf := make([]byte, min(WriteSize(o.rate), (last-first)/2+1))
 	middle := first + (last-first)/2
 	next := time.Now()
 	for off := first; off <= last; {
