@@ -5,4 +5,4 @@ inputs:
 plugins:
   - local: protoc-gen-es
     out: gen
-    opt: [target=ts]
+    opt: [target=ts, import_extension=ts, erasable_syntax=true] # so that Node.js runs the files as they are

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, Code, ConnectError, createClient, type Interceptor } from '@connectrpc/connect'
 import { createConnectTransport } from '@connectrpc/connect-node'
-import { CompletionService } from './gen/godwit/v1/completion_pb'
-import { ErrorSchema, Transfer_Status as Status, TransferService } from './gen/godwit/v1/transfer_pb'
+import { CompletionService } from './gen/godwit/v1/completion_pb.ts'
+import { ErrorSchema, Transfer_Status as Status, TransferService } from './gen/godwit/v1/transfer_pb.ts'
 
 /** Returns godwit's stable error code, such as "id.conflict". */
 export function codeOf(error: unknown) {
@@ -56,13 +56,14 @@ export function connect(servers: string[], token?: string) {
  * and every 30 seconds, because a quiet stream looks the same as a dead one.
  */
 export async function* watch(client: Client<typeof TransferService>, ids: string[], signal?: AbortSignal) {
+  const endStatuses: Status[] = [Status.COMPLETED, Status.FAILED, Status.CANCELED]
   const unfinished = new Set(ids)
   // A request without IDs would watch every transfer in the namespace.
   while (unfinished.size > 0) {
     try {
       for await (const { transfer } of client.watchTransfers({ ids: [...unfinished] }, { signal, timeoutMs: 30_000 })) {
         if (!transfer) continue
-        if ([Status.COMPLETED, Status.FAILED, Status.CANCELED].includes(transfer.status)) unfinished.delete(transfer.id)
+        if (endStatuses.includes(transfer.status)) unfinished.delete(transfer.id)
         yield transfer
       }
     } catch (error) {

@@ -1,8 +1,8 @@
 // Downloads URLs into subfolders as one completion group, and prints a signed link for each file.
 import { randomBytes, randomUUID } from 'node:crypto'
-import { Transfer_Status as Status, Webhook_Format as Format } from './gen/godwit/v1/transfer_pb'
-import { connect, watch } from './godwit'
-import { receiveEvent } from './webhook'
+import { Transfer_Status as Status, Transfer_StatusSchema, Webhook_Format as Format } from './gen/godwit/v1/transfer_pb.ts'
+import { connect, watch } from './godwit.ts'
+import { receiveEvent } from './webhook.ts'
 
 const [folder, ...urls] = process.argv.slice(2)
 // godwit also reads file:// and s3:// URLs, with the service's permissions. Do not accept those from your users.
@@ -40,7 +40,7 @@ for (const [index, { error }] of results.entries()) {
 let completed = 0
 const ids = results.flatMap(({ transfer }) => transfer?.id ?? [])
 for await (const { id, status, progress, error } of watch(transfers, ids)) {
-  console.log(Status[status], id, String(progress?.bytesInFlight ?? 0), error?.code ?? '')
+  console.log(Transfer_StatusSchema.value[status]?.name, id, String(progress?.bytesInFlight ?? 0), error?.code ?? '')
   if (status === Status.COMPLETED) {
     const { path } = await transfers.linkContent({ id, ttl: { seconds: 3600n } })
     console.log('link', server() + path)

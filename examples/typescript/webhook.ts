@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { Webhook } from 'standardwebhooks'
-import type { components } from './gen/openapi'
+import type { components } from './gen/openapi.ts'
 
 type GroupEvent = components['schemas']['GroupFinishedEvent']
 

@@ -12,7 +12,7 @@ import { test, type TestContext } from 'node:test'
 import { createClient } from '@connectrpc/connect'
 import { createConnectTransport } from '@connectrpc/connect-node'
 import { Webhook } from 'standardwebhooks'
-import { ClusterService } from '../gen/godwit/v1/cluster_pb'
+import { ClusterService } from '../gen/godwit/v1/cluster_pb.ts'
 
 const home = mkdtempSync(`${tmpdir()}/godwit-typescript-`)
 const port = Number(process.env.PORT ?? 27500)
@@ -44,7 +44,7 @@ async function serve(t: TestContext, listener: RequestListener) {
 
 // start runs the example.
 function start(t: TestContext, servers: string[], ...args: string[]) {
-  const child = spawn(process.execPath, ['--import', 'tsx', 'main.ts', ...args], {
+  const child = spawn(process.execPath, ['main.ts', ...args], {
     env: { ...process.env, GODWIT_SERVER: servers.join(','), GODWIT_TOKEN: '' },
     stdio: ['ignore', 'pipe', 'inherit'],
   })
@@ -125,11 +125,14 @@ async function survivesKilledNode(t: TestContext) {
     const folder = `${home}/files/in/${group ?? ''}/${String(index)}`
     assert.deepEqual(readdirSync(folder).filter((name) => !name.startsWith('.')), ['media.mp3'])
     assert.ok(readFileSync(`${folder}/media.mp3`).equals(contentOf(name)), `${name} has the wrong content`)
-    const link = links.find((link) => link.includes(`${group ?? ''}-${String(index)}`))
-    assert.ok(link, `${name} has no link`)
-    const response = await fetch(link)
-    assert.ok(Buffer.from(await response.arrayBuffer()).equals(contentOf(name)), `${link} has the wrong content`)
+    await assertLinkServes(links.find((link) => link.includes(`${group ?? ''}-${String(index)}`)), name)
   }
+}
+
+async function assertLinkServes(link: string | undefined, name: string) {
+  assert.ok(link, `${name} has no link`)
+  const response = await fetch(link)
+  assert.ok(Buffer.from(await response.arrayBuffer()).equals(contentOf(name)), `${link} has the wrong content`)
 }
 
 async function assertRejectsWrongSignature(url: string) {

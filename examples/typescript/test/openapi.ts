@@ -1,6 +1,6 @@
 // This file is only compiled. It checks that openapi-fetch gives the JSON type to each GET route that has one.
 import createClient from 'openapi-fetch'
-import type { paths } from '../gen/openapi'
+import type { paths } from '../gen/openapi.ts'
 
 type MediaTypes<Path> = Path extends { get: { responses: { 200: { content: infer Content } } } } ? keyof Content : never
 
