@@ -4,18 +4,18 @@
 readonly versitygw_version=v1.8.0
 readonly fake_gcs_version=v1.56.1
 readonly oapi_codegen_version=v2.9.0
-readonly golangci_version=2.12.2
+readonly golangci_version=v2.16.0 # conda-forge's is built with an older Go, and refuses this module
 readonly helm_version=3.19.0
 readonly kubernetes_version=1.34.3
-readonly azurite_version=3.37.0
-readonly axe_version=4.14.1
+readonly azurite_version=3.38.0
+readonly axe_version=4.14.2
 
 # Each list is installed from conda-forge into its own folder.
-readonly go_packages=("golangci-lint=$golangci_version" "kubernetes-helm=$helm_version" actionlint=1.7.12)
+readonly go_packages=("kubernetes-helm=$helm_version" actionlint=1.7.12)
 readonly python_packages=(python=3.11 ruff=0.16.9 mypy=2.3.0 setuptools=84.0.0 pip)
 readonly s3_packages=(minio-server=2025.01.20.14.49.07 seaweedfs=4.18 s5cmd=2.3.0)
 readonly proxy_packages=(oauth2-proxy=7.15.1)
-readonly nodejs_packages=(nodejs=22) # Debian's is too old for Azurite
+readonly nodejs_packages=(nodejs=26) # Debian's is too old for Azurite and the TypeScript example
 readonly kubernetes_packages=("kubernetes-server=$kubernetes_version" "kubernetes-client=$kubernetes_version" etcd=3.4.16)
 readonly airflow_packages=(python=3.12 apache-airflow=3.1.8 sqlalchemy=2.0) # Airflow fails with SQLAlchemy 2.1
 
@@ -74,7 +74,7 @@ install_linters() {
 	install_from_debian git:git diff:diffutils shellcheck:shellcheck protoc:protobuf-compiler \
 		/usr/include/google/protobuf/timestamp.proto:libprotobuf-dev
 	install_from_conda "${go_packages[@]}"
-	[[ -x $go_tools/golangci-lint ]] || install_from_source github.com/golangci/golangci-lint/v2/cmd/golangci-lint "v$golangci_version"
+	install_from_source github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$golangci_version"
 	install_from_conda "${python_packages[@]}"
 	go version
 	protoc --version

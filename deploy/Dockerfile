@@ -3,7 +3,7 @@
 #   docker buildx build --platform linux/amd64,linux/arm64 --build-arg VERSION=TAG -f deploy/Dockerfile -t REGISTRY/godwit:TAG --push .
 #
 # The builder runs on the machine's own architecture and compiles for the other.
-ARG GO_VERSION=1.26
+ARG GO_VERSION=1.27
 FROM --platform=$BUILDPLATFORM golang:${GO_VERSION} AS build
 ARG TARGETOS=linux TARGETARCH VERSION=
 WORKDIR /src

@@ -26,7 +26,7 @@ jobs:
     runs-on: ubuntu-latest
     # .ci/run installs Debian's packages, and its tests make mounts and network namespaces.
     container: &debian
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --shm-size 4g
     timeout-minutes: 60
     outputs:
