@@ -96,9 +96,9 @@ func (m *Manager) rounds(ctx context.Context, id string) (ids []string, _ error)
 			return ids, unlessUnknown(err)
 		}
 		number := 0
-		if at := strings.LastIndex(id, "-r"); at > 0 && g.GetParent() != "" {
-			number, _ = strconv.Atoi(id[at+len("-r"):]) // the node generated the ID, so it is well formed
-			id = id[:at]
+		if base, suffix, found := strings.CutLast(id, "-r"); found && base != "" && g.GetParent() != "" {
+			number, _ = strconv.Atoi(suffix) // the node generated the ID, so it is well formed
+			id = base
 		}
 		id = fmt.Sprintf("%s-r%d", id, number+1)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -178,9 +179,7 @@ func (d *discard) head(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNotFound)
 		return
 	}
-	for name, values := range o.meta {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), o.meta)
 	w.Header().Set("ETag", o.etag)
 	w.Header().Set("Last-Modified", o.landed.UTC().Format(http.TimeFormat))
 	w.Header().Set("Content-Length", strconv.FormatInt(o.size, 10))

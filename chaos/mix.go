@@ -452,7 +452,7 @@ func (m *mix) settle(ctx context.Context) error {
 
 // close stops everything in reverse order.
 func (m *mix) close() {
-	for i := len(m.closers) - 1; i >= 0; i-- {
-		m.closers[i]()
+	for _, closer := range slices.Backward(m.closers) {
+		closer()
 	}
 }

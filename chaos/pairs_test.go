@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/protobuf/proto"
 
 	"godwit/chaos/nodes"
 	"godwit/client"
@@ -131,6 +130,6 @@ func (p pair) moveHalf(ctx context.Context, n *nodes.Node, size int64, home stri
 }
 
 func (p pair) setRate(ctx context.Context, n *nodes.Node, rate int64) error {
-	_, err := n.Client.Update(ctx, &pb.UpdateTransferRequest{Id: p.name, LimitRate: proto.Int64(rate)})
+	_, err := n.Client.Update(ctx, &pb.UpdateTransferRequest{Id: p.name, LimitRate: new(rate)})
 	return err
 }

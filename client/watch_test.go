@@ -171,10 +171,8 @@ func TestWaitReturnsTheTransfersOwnError(t *testing.T) {
 
 func TestCurrentAsksForWhatIsNotTerminal(t *testing.T) {
 	f := &fakeServer{list: func(r *pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
-		for _, s := range r.GetStatuses() {
-			if client.Terminal(s) {
-				return nil, refusal(connect.CodeInvalidArgument, "filter.invalid", "asked for terminal ones", false)
-			}
+		if slices.ContainsFunc(r.GetStatuses(), client.Terminal) {
+			return nil, refusal(connect.CodeInvalidArgument, "filter.invalid", "asked for terminal ones", false)
 		}
 		if len(r.GetStatuses()) != 4 {
 			return nil, refusal(connect.CodeInvalidArgument, "filter.invalid", "some statuses are missing", false)

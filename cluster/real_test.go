@@ -181,8 +181,7 @@ func TestOnSocketsRefusals(t *testing.T) {
 			cfg := cluster.Config{Name: "n2", BindAddr: "127.0.0.1:0", Seeds: []string{seedOf(n1)}, Meta: identity}
 			change(&cfg)
 			_, err := cluster.Start(cfg)
-			var mismatch *cluster.KeyMismatchError
-			if !errors.As(err, &mismatch) {
+			if _, ok := errors.AsType[*cluster.KeyMismatchError](err); !ok {
 				t.Errorf("start: %v", err)
 			}
 		})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"os"
 	"slices"
@@ -154,9 +155,7 @@ func (w *world) startMany(n int) []*process {
 			all[i], errs[i] = one.try(fmt.Sprintf("n%d", i+1), 1)
 			mu.Lock()
 			defer mu.Unlock()
-			for key, p := range one.nodes {
-				w.nodes[key] = p
-			}
+			maps.Copy(w.nodes, one.nodes)
 		})
 	}
 	starts.Wait()

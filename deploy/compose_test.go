@@ -36,7 +36,7 @@ func up(t *testing.T, settings ...string) *project {
 	t.Helper()
 	p := &project{name: fmt.Sprintf("godwit-test-%d-%s", os.Getpid(), strings.ToLower(strings.ReplaceAll(t.Name(), "/", "-")))}
 	p.command = append(composeCommand(), "-p", p.name)
-	for i := 0; i < len(settings); i++ {
+	for i := range settings {
 		if name, ok := strings.CutPrefix(settings[i], "--env-file="); ok {
 			p.command = append(p.command, "--env-file", name)
 		} else {

@@ -219,7 +219,7 @@ func TestGroupKeepsTheOrderOfAQueue(t *testing.T) {
 	m := w.open()
 	var requests []godwit.Request
 	var want []string
-	for _, id := range strings.Fields("h g f e d c b a") {
+	for id := range strings.FieldsSeq("h g f e d c b a") {
 		requests = append(requests, godwit.Request{ID: id, URL: w.url + "/held?" + id, Path: w.dir + "/" + id, Queue: "playlist"})
 		want = append(want, id)
 	}

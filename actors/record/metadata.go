@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"io/fs"
 
-	"google.golang.org/protobuf/proto"
-
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/content"
 )
@@ -27,7 +25,7 @@ func encodeMetadata(m *content.Metadata) *recordpb.Metadata {
 		Sparse:             m.Sparse,
 	}
 	if m.HasMode {
-		out.Mode = proto.Uint32(m.Mode)
+		out.Mode = new(m.Mode)
 	}
 	if len(m.User) > 0 {
 		out.User = make(map[string][]byte, len(m.User))

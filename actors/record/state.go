@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/chars"
@@ -32,7 +30,7 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.Response.Headers = updateHeaders(b.Response.Headers, s.Response.Headers)
 	b.Crc64 = nil
 	if s.HasCRC64 {
-		b.Crc64 = proto.Uint64(s.CRC64)
+		b.Crc64 = new(s.CRC64)
 	}
 	b.WorkLeft = s.Phase.Terminal() && !s.Dormant()
 	b.InPlace = s.Spec.Outgoing.InPlace

@@ -33,9 +33,9 @@ func full(v reflect.Value, n *int) {
 			v.Set(reflect.ValueOf(place.Of(fmt.Sprint("https://host/", *n))))
 			return
 		}
-		for i := range v.NumField() {
-			if v.Field(i).CanSet() {
-				full(v.Field(i), n)
+		for _, field := range v.Fields() {
+			if field.CanSet() {
+				full(field, n)
 			}
 		}
 	case reflect.Slice:

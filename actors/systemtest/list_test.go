@@ -131,7 +131,7 @@ func TestFilters(t *testing.T) {
 				count := 0
 				q := test.query
 				q.Limit = limit
-				for pages := 0; pages < 100; pages++ {
+				for range 100 {
 					page, err := sys.List(b.Context(), q)
 					if err != nil {
 						b.Fatal(err)

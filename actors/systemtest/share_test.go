@@ -96,7 +96,7 @@ func TestShare(t *testing.T) {
 func TestShareWithoutLeader(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]transfer.Event{
-		"canceled": transfer.Cancel{}, "paused": transfer.Pause{}, "slowed": transfer.Update{RateLimit: ref(int64(1 << 10))},
+		"canceled": transfer.Cancel{}, "paused": transfer.Pause{}, "slowed": transfer.Update{RateLimit: new(int64(1 << 10))},
 	} {
 		t.Run(name, func(t *testing.T) {
 			InBubble(t, 32, func(b *Bubble) {
@@ -119,8 +119,6 @@ func TestShareWithoutLeader(t *testing.T) {
 		})
 	}
 }
-
-func ref[T any](v T) *T { return &v }
 
 // TestShareChecksums gives one of the transfers a wrong checksum. Only that transfer fails, after
 // fetching the content itself.

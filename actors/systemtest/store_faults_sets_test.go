@@ -22,9 +22,9 @@ func TestSetsWithStoreFaults(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
 	for name, fault := range map[string]*storagetest.Fault{
-		"refused":      ptr(storagetest.Refused()),
-		"lost request": ptr(storagetest.LostRequest()),
-		"lost reply":   ptr(storagetest.LostReply()),
+		"refused":      new(storagetest.Refused()),
+		"lost request": new(storagetest.LostRequest()),
+		"lost reply":   new(storagetest.LostReply()),
 		"conflict":     {Kind: "conflicting operation"},
 		"death":        nil,
 	} {
@@ -36,8 +36,6 @@ func TestSetsWithStoreFaults(t *testing.T) {
 		})
 	}
 }
-
-func ptr[T any](v T) *T { return &v }
 
 // runSetsWithFault runs one completion group, and at the k-th store call injects fault or kills the
 // node. It returns false if there are fewer than k calls.

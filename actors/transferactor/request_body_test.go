@@ -28,8 +28,7 @@ func withBody(s *request.Spec) {
 func sends(b *systemtest.Bubble, bodies *[]string, refused int) {
 	b.Source.Script = func(n int, r backend.Request) actorstest.Answer {
 		body, err := r.OpenBody()
-		var lost *errcode.Error
-		if errors.As(err, &lost) {
+		if lost, ok := errors.AsType[*errcode.Error](err); ok {
 			return actorstest.Answer{Err: lost}
 		}
 		sent, err := io.ReadAll(body)

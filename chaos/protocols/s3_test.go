@@ -5,6 +5,7 @@ package protocols
 import (
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -131,9 +132,7 @@ func serveS3(rw http.ResponseWriter, r *http.Request, s *scenario, store http.Ha
 	if cut {
 		panic(http.ErrAbortHandler)
 	}
-	for name, values := range got.Header() {
-		rw.Header()[name] = values
-	}
+	maps.Copy(rw.Header(), got.Header())
 	if r.Method == http.MethodHead && got.Code == http.StatusOK {
 		size, _ := strconv.Atoi(got.Header().Get("Content-Length"))
 		rw.Header().Set("Content-Length", fmt.Sprint(max(s.reportedSize(size), 0)))

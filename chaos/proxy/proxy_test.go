@@ -125,7 +125,7 @@ func TestDuplicate(t *testing.T) {
 func TestLimit(t *testing.T) {
 	s := newStage(t)
 	s.Set(proxy.Rule{Do: proxy.Refuse, Limit: 2})
-	for n := 0; n < 1000; n++ {
+	for n := range 1000 {
 		status, _ := s.put(t, "/results/a", "x")
 		<-s.events
 		if status == 503 && n >= 2 {

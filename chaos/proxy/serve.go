@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strings"
 	"time"
@@ -93,9 +94,7 @@ func send(w http.ResponseWriter, c *call, a answer) {
 	if c.r.Context().Err() != nil {
 		return // the client disconnected
 	}
-	for k, v := range a.header {
-		w.Header()[k] = v
-	}
+	maps.Copy(w.Header(), a.header)
 	w.WriteHeader(a.status)
 	c.seen.Told = a.status
 	if c.r.Method == http.MethodHead {
@@ -110,9 +109,7 @@ func send(w http.ResponseWriter, c *call, a answer) {
 func truncate(w http.ResponseWriter, c *call, a answer) {
 	body, err := io.ReadAll(io.LimitReader(a.reader(), maxWhole))
 	if err == nil && len(body) > 1 && c.r.Method != http.MethodHead {
-		for k, v := range a.header {
-			w.Header()[k] = v
-		}
+		maps.Copy(w.Header(), a.header)
 		w.Header().Set("Content-Length", fmt.Sprint(len(body)))
 		w.WriteHeader(a.status)
 		_, _ = w.Write(body[:len(body)/2]) // the client may have disconnected

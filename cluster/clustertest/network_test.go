@@ -200,8 +200,7 @@ func TestPackets(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			time.Sleep(clustertest.Latency)
-			synctest.Wait()
+			synctest.Sleep(clustertest.Latency)
 			count := 0
 			for {
 				select {

@@ -109,7 +109,7 @@ func TestParityPageNamesTheAPI(t *testing.T) {
 			}
 		}
 		for _, m := range quoted.FindAllStringSubmatch(cells[1], -1) {
-			for _, word := range strings.Fields(m[1]) {
+			for word := range strings.FieldsSeq(m[1]) {
 				flag := strings.HasPrefix(word, "--")
 				if (!flag && !strings.HasPrefix(m[1], "godwit ")) || word == "godwit" || (!flag && strings.ToLower(word) != word) || strings.Contains(word, ":") {
 					continue

@@ -169,8 +169,7 @@ func TestCheckWebhook(t *testing.T) {
 }
 
 func codeOf(err error) errcode.Code {
-	var e *errcode.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e.Code
 	}
 	return ""

@@ -424,8 +424,7 @@ func FuzzParseResolution(f *testing.F) {
 }
 
 func codeOf(err error) errcode.Code {
-	var e *errcode.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e.Code
 	}
 	return ""

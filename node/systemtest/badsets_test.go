@@ -58,7 +58,7 @@ type answer struct {
 func (a answer) field(path string) any {
 	var v any
 	_ = json.Unmarshal([]byte(a.body), &v)
-	for _, name := range strings.Split(path, ".") {
+	for name := range strings.SplitSeq(path, ".") {
 		m, _ := v.(map[string]any)
 		v = m[name]
 	}

@@ -17,7 +17,6 @@ import (
 	"testing"
 
 	"golang.org/x/crypto/ssh"
-	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/record"
 	"godwit/node"
@@ -202,7 +201,7 @@ func TestLoginOfARemoteStaysBelowItsRoot(t *testing.T) {
 		t.Errorf("DELETE ended with %q", code)
 	}
 	p.add(get("moved", "web:a", func(*pb.Transfer) {}))
-	nodetest.Must(p.c.Update(p.ctx, &pb.UpdateTransferRequest{Id: "moved", Url: proto.String(server.URL + "/a")}))(p)
+	nodetest.Must(p.c.Update(p.ctx, &pb.UpdateTransferRequest{Id: "moved", Url: new(server.URL + "/a")}))(p)
 	nodetest.Must(p.c.Start(p.ctx, "moved"))(p)
 	if code := p.outcome("moved"); code != "remote.outside" || logins.Load() > 0 {
 		t.Errorf("a URL outside the root ended with %q; %d forbidden requests had the token", code, logins.Load())

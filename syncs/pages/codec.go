@@ -209,7 +209,7 @@ func timeProto(t time.Time) (seconds *int64, nanos uint32) {
 	if t.IsZero() {
 		return nil, 0
 	}
-	return proto.Int64(t.Unix()), uint32(t.Nanosecond())
+	return new(t.Unix()), uint32(t.Nanosecond())
 }
 
 func timeOf(seconds *int64, nanos uint32) time.Time {

@@ -4,10 +4,12 @@ import (
 	"crypto/md5"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -119,9 +121,7 @@ func (w *world) editObjects(edit func(*http.Request, *httptest.ResponseRecorder)
 		response := httptest.NewRecorder()
 		w.fake.ServeHTTP(response, r)
 		edit(r, response)
-		for name, values := range response.Header() {
-			out.Header()[name] = values
-		}
+		maps.Copy(out.Header(), response.Header())
 		out.WriteHeader(response.Code)
 		_, _ = response.Body.WriteTo(out)
 	}))
@@ -160,10 +160,8 @@ func TestResumedRunDoesNotAdoptAFileByItsTime(t *testing.T) {
 func (p *side) refuseFTP(end *place.End, commands ...string) {
 	server := ftptest.New(p.T, filepath.Dir(p.folder))
 	server.Refuse = func(command, _ string) string {
-		for _, refused := range commands {
-			if command == refused {
-				return "502 not implemented"
-			}
+		if slices.Contains(commands, command) {
+			return "502 not implemented"
 		}
 		return ""
 	}

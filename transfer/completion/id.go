@@ -53,9 +53,9 @@ const retrySuffix = "-r"
 func RetryID(parent Spec) string {
 	ns, base := namespace.Split(parent.ID)
 	number := 0
-	if i := strings.LastIndex(base, retrySuffix); i > 0 && parent.Parent != "" {
-		if n, err := strconv.Atoi(base[i+len(retrySuffix):]); err == nil {
-			base = base[:i]
+	if original, suffix, found := strings.CutLast(base, retrySuffix); found && original != "" && parent.Parent != "" {
+		if n, err := strconv.Atoi(suffix); err == nil {
+			base = original
 			number = n
 		}
 	}

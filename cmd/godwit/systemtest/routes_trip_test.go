@@ -17,8 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/placetest"
@@ -202,7 +200,7 @@ func (p *trip) createSet() {
 	p.hasSet = true
 	download := &pb.Transfer{Destination: &pb.Endpoint{Url: place.FileURL(p.to) + "/"}}
 	if p.fault.retries > 0 {
-		download.Retries = proto.Int32(int32(p.fault.retries))
+		download.Retries = new(int32(p.fault.retries))
 	}
 	set := &pb.WarmSet{Name: "set", Download: download}
 	if p.byRemote { // the entries of a list use the remote of the list

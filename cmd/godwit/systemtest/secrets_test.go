@@ -274,7 +274,7 @@ func (r *secretRun) withFlags(args []string) []string {
 
 // searchAPI searches what the web page reads, and the metrics.
 func (r *secretRun) searchAPI() {
-	for _, path := range strings.Fields(`/metrics /v1/summary /v1/transfers /v1/transfers/form /v1/transfers/resolved
+	for path := range strings.FieldsSeq(`/metrics /v1/summary /v1/transfers /v1/transfers/form /v1/transfers/resolved
 		/v1/transfers/failed/explain /v1/groups /v1/completions /v1/completions/c /v1/tasks /v1/warm /v1/warm/w /v1/nodes`) {
 		request, err := http.NewRequestWithContext(r.ctx, http.MethodGet, r.server+path, nil)
 		if err != nil {

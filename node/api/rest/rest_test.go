@@ -111,8 +111,7 @@ func TestOverview(t *testing.T) {
 		// pass advances the time, and checks what was sent and how often the list was read.
 		pass := func(d time.Duration, lists int, want ...string) {
 			t.Helper()
-			time.Sleep(d)
-			synctest.Wait()
+			synctest.Sleep(d)
 			s.change(func() {
 				if !slices.Equal(sent, want) || s.lists != lists {
 					t.Errorf("sent %v after %d lists, want %v after %d", sent, s.lists, want, lists)

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	pb "godwit/protos/godwit/v1"
@@ -50,7 +49,7 @@ func EntryMessage(info backend.Info, failure error) *pb.Entry {
 		return m
 	}
 	if info.Size >= 0 {
-		m.Size = proto.Int64(info.Size)
+		m.Size = new(info.Size)
 	}
 	m.ModTime = moment(info.ModTime)
 	m.Link = nonzero(info.Link)

@@ -26,8 +26,7 @@ func TestPollsOnlyForWork(t *testing.T) {
 		go w.Watch(t.Context())
 		check := func(after string, polls int, wantWaits bool, wantAsked int32) {
 			t.Helper()
-			time.Sleep(time.Duration(polls) * pollInterval)
-			synctest.Wait()
+			synctest.Sleep(time.Duration(polls) * pollInterval)
 			if n := asked.Swap(0); waits.Load() != wantWaits || n != wantAsked {
 				t.Errorf("%s: waits is %v after %d requests, want %v after %d", after, waits.Load(), n, wantWaits, wantAsked)
 			}

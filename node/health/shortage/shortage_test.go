@@ -45,8 +45,7 @@ func TestShortages(t *testing.T) {
 		} {
 			disk.Store(tt.disk)
 			memory.Store(tt.memory)
-			time.Sleep(lookForRoom + time.Second)
-			synctest.Wait()
+			synctest.Sleep(lookForRoom + time.Second)
 			for destination, want := range map[string]string{"file:///a/f": tt.file, "file:///b/f": tt.s3, "s3://b/k": tt.s3} {
 				why := s.Why(&request.Spec{Direction: request.Download, Destination: place.EndAt(destination)})
 				if !strings.Contains(why, want) || (want == "" && why != "") {

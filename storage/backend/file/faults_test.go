@@ -55,8 +55,7 @@ func retryOnce[T any](t *testing.T, run func(attempt int) (T, error)) T {
 	t.Helper()
 	result, err := run(0)
 	if err != nil {
-		var e *storage.Error
-		if !errors.As(err, &e) {
+		if _, ok := errors.AsType[*storage.Error](err); !ok {
 			t.Fatalf("not a store's error: %v", err)
 		}
 		if result, err = run(1); err != nil {

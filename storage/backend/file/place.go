@@ -188,7 +188,7 @@ func (o *Backend) makeFolder(top *os.Root, path string, mode fs.FileMode) error 
 // makeFolders creates each folder on path, relative to top, and syncs its parent.
 func (o *Backend) makeFolders(top *os.Root, path string) error {
 	done := "."
-	for _, name := range strings.Split(filepath.ToSlash(path), "/") {
+	for name := range strings.SplitSeq(filepath.ToSlash(path), "/") {
 		next := filepath.Join(done, name)
 		err := o.makeFolder(top, next, newFolderMode)
 		if err == nil {

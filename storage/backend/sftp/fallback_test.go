@@ -142,8 +142,7 @@ func TestCostOfNewConnection(t *testing.T) {
 		content := pattern(1 << 20)
 		d.limitBursts(2, disconnect)
 		d.retryable(d.download(content))
-		time.Sleep(rtt)
-		synctest.Wait()
+		synctest.Sleep(rtt)
 		d.limitBursts(100, disconnect)
 		faulttest.Optional(t, d.refuse) // the client must stay below this limit
 		d.Accepted.Store(0)

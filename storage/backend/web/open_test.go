@@ -44,8 +44,7 @@ func first(url string) backend.Request {
 }
 
 func code(err error) errcode.Code {
-	var e *errcode.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e.Code
 	}
 	return ""

@@ -46,8 +46,7 @@ func (s *countingServer) lane(t *testing.T) *lane[int] {
 
 func (s *countingServer) expectAfter(t *testing.T, d time.Duration, want int64) {
 	t.Helper()
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	if got := s.used.Load(); got != want {
 		t.Errorf("%d connections, want %d", got, want)
 	}

@@ -324,12 +324,12 @@ func (a *appender) write(sys systemCalls) {
 		return
 	}
 	written := 0
-	for i := len(a.undo) - 1; i >= 0; i-- {
-		if a.undo[i].end <= n {
-			written = a.undo[i].end
+	for _, undo := range slices.Backward(a.undo) {
+		if undo.end <= n {
+			written = undo.end
 			break
 		}
-		a.revert(a.undo[i])
+		a.revert(undo)
 	}
 	for _, o := range a.batch {
 		if o.seq > v.seq {

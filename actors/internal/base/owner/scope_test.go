@@ -45,8 +45,7 @@ func TestScope(t *testing.T) {
 		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return w }))
 		synctest.Wait()
 		w.scope.Stop()
-		time.Sleep(2 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Minute)
 		if !slices.Equal(w.told, []string{"at once", "later"}) {
 			t.Errorf("told %q", w.told)
 		}

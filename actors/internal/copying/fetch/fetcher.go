@@ -144,7 +144,7 @@ type fetcher struct {
 
 // These messages are sent by workers to the fetcher's main loop.
 type (
-	message interface{}
+	message any
 	// advance is a worker's request for its next part. more is true if the worker's open response extends beyond the
 	// current part.
 	advance struct {

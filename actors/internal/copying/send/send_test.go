@@ -171,7 +171,7 @@ func TestGoesOn(t *testing.T) {
 			return actorstest.ServerFault{}
 		}
 		ev := r.send(0)
-		for tries := 0; tries < 100; tries++ {
+		for range 100 {
 			failed, ok := ev.(transfer.SendFailed)
 			if !ok {
 				break

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -113,7 +111,7 @@ func encodeChange(c *group.Change, etag string) *clusterpb.GroupChange {
 		Paused:      c.Paused,
 	}
 	if c.Limit != nil {
-		out.Limit = proto.Int32(int32(*c.Limit))
+		out.Limit = new(int32(*c.Limit))
 	}
 	if m := c.Move; m != nil {
 		out.Move = &clusterpb.Move{Id: m.ID, Where: string(m.Where), Other: m.Other}

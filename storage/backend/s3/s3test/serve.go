@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/xml"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -138,9 +139,7 @@ func (f *Fake) send(w http.ResponseWriter, req *request, a answer, extra http.He
 	w.Header().Set("Date", f.now().UTC().Format(http.TimeFormat))
 	f.mu.Unlock()
 	for _, header := range []http.Header{a.header, extra} {
-		for k, v := range header {
-			w.Header()[k] = v
-		}
+		maps.Copy(w.Header(), header)
 	}
 	w.WriteHeader(a.status)
 	if req.Method != http.MethodHead {

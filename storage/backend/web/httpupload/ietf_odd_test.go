@@ -3,6 +3,7 @@ package httpupload
 import (
 	"context"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -41,9 +42,7 @@ func (s *folder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case s.handle != nil && s.handle(w, r):
 	case r.Method == http.MethodPut, r.Method == http.MethodPost:
 		s.files[r.URL.Path] = string(body)
-		for name, values := range s.answers {
-			w.Header()[name] = values
-		}
+		maps.Copy(w.Header(), s.answers)
 		w.WriteHeader(http.StatusCreated)
 	default:
 		w.WriteHeader(http.StatusMethodNotAllowed)

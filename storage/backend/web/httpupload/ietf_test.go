@@ -2,6 +2,7 @@ package httpupload
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"strings"
 	"testing"
@@ -74,9 +75,7 @@ func (i interim) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	set := func(h http.Header) {
 		clear(w.Header())
-		for k, v := range h {
-			w.Header()[k] = v
-		}
+		maps.Copy(w.Header(), h)
 	}
 	for _, h := range i.before {
 		set(h)

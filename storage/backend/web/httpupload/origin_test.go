@@ -2,6 +2,7 @@ package httpupload
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -30,9 +31,7 @@ func proxied(t *testing.T, s *resumabletest.Server, name, folder string) *httpte
 			return
 		}
 		defer answer.Body.Close()
-		for k, v := range answer.Header {
-			w.Header()[k] = v
-		}
+		maps.Copy(w.Header(), answer.Header)
 		if at := answer.Header.Get("Location"); at != "" {
 			w.Header().Set("Location", name+at)
 		}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -155,9 +156,7 @@ func (s s3Signer) sign(method, key string, query url.Values) string {
 	stamp := now.Format("20060102T150405Z")
 	scope := day + "/us-east-1/s3/aws4_request"
 	all := url.Values{}
-	for name, values := range query {
-		all[name] = values
-	}
+	maps.Copy(all, query)
 	for name, value := range map[string]string{
 		"X-Amz-Algorithm": "AWS4-HMAC-SHA256", "X-Amz-Credential": s3Access + "/" + scope, "X-Amz-Date": stamp,
 		"X-Amz-Expires": "3600", "X-Amz-SignedHeaders": "host",
