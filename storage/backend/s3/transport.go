@@ -88,6 +88,8 @@ type exchange struct {
 	received http.Header
 	// sent is set once the request headers are written.
 	sent atomic.Bool
+	// conn is the connection of the last request.
+	conn atomic.Pointer[net.Conn]
 
 	mu  sync.Mutex // guards the fields below
 	err error
@@ -104,7 +106,10 @@ func newExchange(ctx context.Context, name string) (context.Context, *exchange) 
 	bucket, _, _ := strings.Cut(name, "/")
 	t := &exchange{bucket: bucket}
 	ctx = context.WithValue(ctx, exchangeKey{}, t)
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { t.sent.Store(true) }})
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GotConn:      func(info httptrace.GotConnInfo) { t.conn.Store(&info.Conn) },
+		WroteHeaders: func() { t.sent.Store(true) },
+	})
 	t.ctx = ctx
 	return ctx, t
 }
@@ -115,6 +120,18 @@ func newUpload(ctx context.Context, bucket string, body []byte, beforeEnd func()
 	ctx, t = newExchange(ctx, bucket)
 	t.body = payload
 	return ctx, t, end
+}
+
+// dropConnection discards the unread body of resp and closes its connection. Closing only the body is not enough, because
+// net/http then reads a short body and reuses the connection.
+func (t *exchange) dropConnection(resp *http.Response) {
+	// Without a body, the connection is already back in the pool, and another request may be using it.
+	hasBody := resp.ContentLength != 0 && resp.Request.Method != http.MethodHead
+	if conn := t.conn.Load(); conn != nil && hasBody {
+		_ = (*conn).Close()
+	}
+	_ = resp.Body.Close()
+	resp.Body = http.NoBody
 }
 
 func (t *exchange) lastError() error {
@@ -196,9 +213,8 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	}
 	if err == nil && resp.StatusCode == http.StatusPreconditionFailed && resp.Header.Get("Server") == "MinIO" {
 		// After a 412, MinIO closes the connection without announcing it, and a write that reused the connection would
-		// have an unknown outcome. Closing the unread body drops the connection; only the status is needed.
-		_ = resp.Body.Close()
-		resp.Body = http.NoBody
+		// have an unknown outcome. Only the status is needed.
+		t.dropConnection(resp)
 	}
 	if err == nil {
 		t.received = resp.Header.Clone()
