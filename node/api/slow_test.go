@@ -31,6 +31,9 @@ func (l pipeListener) Accept() (net.Conn, error) {
 func (l pipeListener) Close() error   { close(l.done); return nil }
 func (l pipeListener) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
 
+// serverLinger exceeds the time that net/http waits before it closes a connection with an unread request body.
+const serverLinger = time.Second
+
 func TestABodyThatNeverEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := pipeListener{conns: make(chan net.Conn), done: make(chan struct{})}
@@ -55,6 +58,7 @@ func TestABodyThatNeverEnds(t *testing.T) {
 		if waited := time.Since(began); waited != 30*time.Second {
 			t.Errorf("answered after %v, want %v", waited, 30*time.Second)
 		}
+		synctest.Sleep(serverLinger)
 	})
 }
 
@@ -92,5 +96,6 @@ func TestAStreamThatStops(t *testing.T) {
 		if waited := time.Since(began); waited != (pieces-1)*pause+30*time.Second {
 			t.Errorf("answered after %v", waited)
 		}
+		synctest.Sleep(serverLinger)
 	})
 }

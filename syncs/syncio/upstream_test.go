@@ -1,6 +1,7 @@
 package syncio_test
 
 import (
+	"bytes"
 	"cmp"
 	"compress/gzip"
 	"context"
@@ -70,9 +71,15 @@ func (u *upstream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Encoding", "gzip")
-	z := gzip.NewWriter(w)
-	fmt.Fprint(z, u.content)
+	w.Write(gzipped(u.content))
+}
+
+func gzipped(content string) []byte {
+	var b bytes.Buffer
+	z := gzip.NewWriter(&b)
+	fmt.Fprint(z, content)
 	_ = z.Close()
+	return b.Bytes()
 }
 
 // publish replaces the file with one that is later by some time.
@@ -103,6 +110,7 @@ func TestListedSizeIsChecked(t *testing.T) {
 		want            string
 	}
 	const silent, again, attention = "silent", "list again", "attention"
+	gzipSize := fmt.Sprint(len(gzipped("one")))
 	for name, c := range map[string]struct {
 		steps      []step
 		compressed bool
@@ -123,7 +131,7 @@ func TestListedSizeIsChecked(t *testing.T) {
 		"mirror catches up":     {steps: []step{{"5", "one", 0, again}, {"5", "three", time.Hour, silent}}},
 		"rolled back":           {steps: []step{{"5", "three", 0, silent}, {"3", "one", -time.Hour, silent}}},
 		"rounded":               {steps: []step{{"1K", "one", 0, silent}, {"1K", "one", 0, silent}}},
-		"compressed":            {steps: []step{{"27", "one", 0, silent}, {"27", "one", 0, silent}}, compressed: true},
+		"compressed":            {steps: []step{{gzipSize, "one", 0, silent}, {gzipSize, "one", 0, silent}}, compressed: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			u, p := newUpstream(t)
