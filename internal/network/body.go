@@ -163,8 +163,6 @@ func (b *body) Close() error {
 			Err:     errClosed,
 		}
 	}
-	// The bytes were delivered or abandoned, so an error from Close is irrelevant.
-	_ = b.rc.Close()
-	b.x.Cancel(errClosed)
+	b.x.close(b.rc, errClosed)
 	return nil
 }

@@ -189,8 +189,14 @@ func (x *Exchange) Discard() {
 		left = maxDrain
 	}
 	x.drain(left)
-	_ = x.Response.Body.Close()
-	x.Cancel(nil)
+	x.close(x.Response.Body, nil)
+}
+
+// close ends the exchange and closes its body. Canceling first drops a connection that has unread data. Otherwise net/http
+// would go on reading it in the background, and a server that allows one connection could refuse the next request.
+func (x *Exchange) close(body io.Closer, cause error) {
+	x.Cancel(cause)
+	_ = body.Close() // the bytes were delivered or abandoned
 }
 
 // drain discards the rest of the response body, provided that it is short and arrives promptly. left is the number of

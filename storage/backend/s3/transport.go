@@ -128,7 +128,7 @@ func (t *exchange) dropConnection(resp *http.Response) {
 	// Without a body, the connection is already back in the pool, and another request may be using it.
 	hasBody := resp.ContentLength != 0 && resp.Request.Method != http.MethodHead
 	if conn := t.conn.Load(); conn != nil && hasBody {
-		_ = (*conn).Close()
+		_ = network.Socket(*conn).Close()
 	}
 	_ = resp.Body.Close()
 	resp.Body = http.NoBody
