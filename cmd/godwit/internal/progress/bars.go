@@ -61,14 +61,15 @@ type view struct {
 
 // newBars returns a display for a terminal with the given number of columns, or 0 if unknown. expected is the number of
 // transfers, or 0 if unknown.
-func newBars(w io.Writer, columns, expected int) *Bars {
+func newBars(w io.Writer, columns, expected int, options ...mpb.ContainerOption) *Bars {
 	l := layoutFor(cmp.Or(columns, 80))
+	options = append(options, mpb.WithOutput(w), mpb.WithWidth(l.bar), mpb.WithRefreshRate(BarInterval))
 	s := &Bars{
 		w:      w,
 		drawn:  map[string]*bar{},
 		sum:    newTally(expected),
 		layout: l,
-		p:      mpb.New(mpb.WithOutput(w), mpb.WithWidth(l.bar), mpb.WithRefreshRate(BarInterval)),
+		p:      mpb.New(options...),
 	}
 	if expected > 1 {
 		s.totalText.Store(new(string))
@@ -184,6 +185,8 @@ func (s *Bars) Close() {
 	}
 	if s.total != nil {
 		s.total.Abort(true)
+	} else {
+		s.p.New(0, mpb.NopStyle()).Abort(true) // the library prints pending notes only while it has a bar
 	}
 	s.mu.Unlock()
 	s.p.Wait()

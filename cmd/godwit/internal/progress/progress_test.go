@@ -5,9 +5,11 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 	"unicode/utf8"
 
+	"github.com/vbauerster/mpb/v8"
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
@@ -194,6 +196,20 @@ func TestBarsWithSimilarNamesCanBeToldApart(t *testing.T) {
 		if label := *s.drawn[name].label.Load(); !strings.Contains(label, part) || utf8.RuneCountInString(label) > s.layout.name {
 			t.Errorf("%s is shown as %q, want %q within %d columns", name, label, part, s.layout.name)
 		}
+	}
+}
+
+func TestLastNoteIsPrinted(t *testing.T) {
+	for _, expected := range []int{1, 2} {
+		synctest.Test(t, func(t *testing.T) {
+			var out bytes.Buffer
+			s := newBars(&out, 80, expected, mpb.WithAutoRefresh()) // as on a terminal
+			s.Note("the last note")
+			s.Close()
+			if !strings.Contains(out.String(), "the last note\n") {
+				t.Errorf("with %d transfers, the output is %q", expected, &out)
+			}
+		})
 	}
 }
 
