@@ -2,9 +2,6 @@ package cli
 
 import (
 	"encoding/csv"
-	"errors"
-	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -33,7 +30,7 @@ func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 			}
 		}
 		if err := AssignFlag(f, values); err != nil {
-			failed = Usagef("%s: %s", EnvVariable(f.Name), valueErrorText(err))
+			failed = Usagef("%s: %v", EnvVariable(f.Name), err)
 		}
 	})
 	return failed
@@ -57,18 +54,4 @@ func AssignFlag(f *pflag.Flag, values []string) error {
 	}
 	f.Changed = true
 	return nil
-}
-
-// valueErrorText describes a parse error, omitting the Go function names that strconv errors contain.
-func valueErrorText(err error) string {
-	var number *strconv.NumError
-	switch {
-	case !errors.As(err, &number):
-		return err.Error()
-	case errors.Is(err, strconv.ErrRange):
-		return fmt.Sprintf("%q is out of range", number.Num)
-	case number.Func == "ParseBool":
-		return fmt.Sprintf("%q must be true or false", number.Num)
-	}
-	return fmt.Sprintf("%q is not an integer", number.Num)
 }

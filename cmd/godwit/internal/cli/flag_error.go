@@ -30,7 +30,7 @@ func (a *App) FlagError(cmd *cobra.Command, err error) error {
 	advice := a.seeHelp()
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		name := invalid.GetFlag().Name
-		message = fmt.Sprintf("--%s: %s", name, valueErrorText(invalid.Unwrap()))
+		message = fmt.Sprintf("--%s: %s", name, invalid.Unwrap())
 		if !strings.Contains(message, strconv.Quote(invalid.GetValue())) {
 			message = fmt.Sprintf("--%s %q: %s", name, invalid.GetValue(), invalid.Unwrap())
 		}

@@ -21,7 +21,7 @@ func (c *HostConnections) Type() string { return "N" }
 func (c *HostConnections) Set(text string) error {
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return err
+		return errors.New("must be an integer")
 	}
 	*c = HostConnections(n)
 	return hostlimit.Limits{Connections: n}.Validate()
