@@ -68,7 +68,7 @@ func (h *handshakeRecord) resumeByID(base *tls.Config, state tls.ConnectionState
 		config := base.Clone()
 		config.MaxVersion = state.Version
 		config.ClientSessionCache = cache
-		config.Rand = &sessionIDSource{id: id}
+		config.Rand = &sessionIDSource{id: id} //nolint:staticcheck // there is no other way to set the session ID
 		return config
 	}
 }

@@ -50,14 +50,20 @@ func (s *Session) awaitPipes(ctx context.Context) {
 		return
 	}
 	running := &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_RUNNING}}
-	for t := range s.List(ctx, running) {
+	for t, err := range s.List(ctx, running) {
+		if err != nil {
+			return
+		}
 		if !t.GetUpload().GetSpooled() || !strings.HasSuffix(t.GetSource().GetUrl(), request.PipeSuffix) {
 			continue
 		}
 		s.background.note("Waiting for the streamed upload of another command, which runs in this process.")
 		active, stop := context.WithCancel(ctx)
 		idle := time.AfterFunc(pipeIdle, stop)
-		for next := range s.Watch(active, t.GetId()) {
+		for next, err := range s.Watch(active, t.GetId()) {
+			if err != nil {
+				break
+			}
 			if next.GetProgress().GetBytesOnWire() > t.GetProgress().GetBytesOnWire() {
 				idle.Reset(pipeIdle)
 			}
