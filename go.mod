@@ -5,6 +5,9 @@ go 1.27.0
 // Some gateways that inspect TLS issue certificates with negative serial numbers. They are verified like any other.
 godebug x509negativeserial=1
 
+// On macOS, trust the keychain even if SSL_CERT_FILE is set for other programs.
+godebug x509sslcertoverrideplatform=0
+
 // Some npm packages of examples/typescript contain Go files.
 ignore node_modules
 

@@ -93,8 +93,8 @@ type entry struct {
 	folder bool
 }
 
-// entries yields a listing, fetching up to limit entries per request. It ignores q.After, because the SDK does not send
-// its StartFrom option.
+// entries yields a listing, fetching up to limit entries per request. It ignores q.After, because older versions of the
+// API have no StartFrom option.
 func (c *client) entries(ctx context.Context, q objstore.KeyQuery, limit int32) iter.Seq2[entry, error] {
 	return pages(ctx, q.Bucket+"/"+q.Prefix, q, func(ctx context.Context, marker *string) ([]entry, *string, error) {
 		api := c.service.NewContainerClient(q.Bucket)
