@@ -186,7 +186,8 @@ func (s *Bars) Close() {
 	if s.total != nil {
 		s.total.Abort(true)
 	} else {
-		s.p.New(0, mpb.NopStyle()).Abort(true) // the library prints pending notes only while it has a bar
+		// The library prints pending notes only while it has a bar.
+		s.p.New(0, mpb.NopStyle(), mpb.BarPriority(totalPriority)).Abort(true)
 	}
 	s.mu.Unlock()
 	s.p.Wait()
