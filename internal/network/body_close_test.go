@@ -15,7 +15,9 @@ import (
 func TestAbandonedResponseClosesItsConnectionAtOnce(t *testing.T) {
 	for name, abandon := range map[string]func(*Exchange){
 		"Discard": (*Exchange).Discard,
-		"Close":   func(x *Exchange) { x.Body(x.Response.ContentLength, Config{StallTimeout: defaultHeaderTimeout}).Close() },
+		"Close": func(x *Exchange) {
+			x.Body(x.Response.ContentLength, Config{StallTimeout: defaultHeaderTimeout}).Close()
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
