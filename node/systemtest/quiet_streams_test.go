@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptrace"
 	"os"
 	"strings"
 	"sync"
@@ -127,15 +128,14 @@ func TestQuietListingsStayOpen(t *testing.T) {
 	})
 }
 
-// cutWhenQuiet is a transport that breaks each response after a minute, as a proxy does with a silent one.
+// cutWhenQuiet is a transport that closes each connection after a minute, as a proxy does with a silent one.
 type cutWhenQuiet struct{ next http.RoundTripper }
 
 func (c cutWhenQuiet) RoundTrip(r *http.Request) (*http.Response, error) {
-	res, err := c.next.RoundTrip(r)
-	if err == nil {
-		time.AfterFunc(time.Minute, func() { _ = res.Body.Close() })
-	}
-	return res, err
+	trace := &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) {
+		time.AfterFunc(time.Minute, func() { _ = info.Conn.Close() })
+	}}
+	return c.next.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
 }
 
 func TestWatchOfNothingOutlastsAProxy(t *testing.T) {
