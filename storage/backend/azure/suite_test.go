@@ -69,7 +69,7 @@ func (l libraryFiles) Get(t *testing.T, name string) ([]byte, bool) {
 
 // runAll runs the tests that hold for every server, in a new folder of a container.
 func runAll(t *testing.T, connectionString, containerName string) {
-	api, err := container.NewClientFromConnectionString(connectionString, containerName, nil)
+	api, err := azuretest.NewClient(connectionString, containerName)
 	must(t, err)
 	files := libraryFiles{api, "godwit-test-" + rand.Text() + "/"}
 	p := backendtest.Place{Root: backend.At(urlPrefix + containerName + "/" + files.prefix), Files: files}

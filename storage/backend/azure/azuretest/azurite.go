@@ -1,9 +1,11 @@
 package azuretest
 
 import (
+	"net/http"
 	"os/exec"
 	"testing"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
 	"godwit/storage/backend/backendtest"
@@ -27,7 +29,7 @@ func StartAzurite(t *testing.T, containerName string) (endpoint string) {
 	folder := t.TempDir()
 	addr := backendtest.Serve(t, Azurite, func(port string) []string { return AzuriteArgs(port, folder) })
 	endpoint = "http://" + addr + "/" + Account
-	client, err := container.NewClientFromConnectionString(ConnectionString(endpoint), containerName, nil)
+	client, err := NewClient(ConnectionString(endpoint), containerName)
 	if err == nil {
 		_, err = client.Create(t.Context(), nil)
 	}
@@ -35,4 +37,18 @@ func StartAzurite(t *testing.T, containerName string) (endpoint string) {
 		t.Fatal(err)
 	}
 	return endpoint
+}
+
+// NewClient returns an SDK client for a container. It requests an older API version, because Azurite may not know the
+// SDK's default yet.
+func NewClient(connectionString, containerName string) (*container.Client, error) {
+	options := &container.ClientOptions{PerCallPolicies: []policy.Policy{olderVersion{}}}
+	return container.NewClientFromConnectionString(connectionString, containerName, options)
+}
+
+type olderVersion struct{}
+
+func (olderVersion) Do(req *policy.Request) (*http.Response, error) {
+	req.Raw().Header["x-ms-version"] = []string{"2021-12-02"} //nolint:staticcheck // the SDK's key is not canonical
+	return req.Next()
 }
