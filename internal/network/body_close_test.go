@@ -3,8 +3,10 @@ package network
 import (
 	"bufio"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -46,4 +48,31 @@ func TestAbandonedResponseClosesItsConnectionAtOnce(t *testing.T) {
 			})
 		})
 	}
+}
+
+// abortRecorder is an empty stream that records an abort before the end of Close.
+type abortRecorder struct {
+	aborted            atomic.Bool
+	abortedBeforeClose bool
+}
+
+func (s *abortRecorder) Read([]byte) (int, error) { return 0, io.EOF }
+func (s *abortRecorder) Abort(error)              { s.aborted.Store(true) }
+
+func (s *abortRecorder) Close() error {
+	synctest.Wait()
+	s.abortedBeforeClose = s.aborted.Load()
+	return nil
+}
+
+// After an abort, SFTP stops sharing its sessions.
+func TestClosingAStreamDoesNotAbortIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		transport := &Transport{config: Config{StallTimeout: defaultHeaderTimeout}}
+		s := &abortRecorder{}
+		transport.Watch(t.Context(), "files.example", 0, s).Close()
+		if s.abortedBeforeClose {
+			t.Error("the stream was aborted")
+		}
+	})
 }

@@ -192,11 +192,16 @@ func (x *Exchange) Discard() {
 	x.close(x.Response.Body, nil)
 }
 
-// close ends the exchange and closes its body. Canceling first drops a connection that has unread data. Otherwise net/http
-// would go on reading it in the background, and a server that allows one connection could refuse the next request.
+// close closes the body and ends the exchange.
 func (x *Exchange) close(body io.Closer, cause error) {
-	x.Cancel(cause)
+	if x.Response.ProtoMajor == 1 {
+		// Cancel first, to drop a connection that has unread data. Otherwise net/http would go on reading it in the
+		// background, and a server that allows one connection could refuse the next request. SFTP and FTP would
+		// mistake the cancellation for a stall.
+		x.Cancel(cause)
+	}
 	_ = body.Close() // the bytes were delivered or abandoned
+	x.Cancel(cause)
 }
 
 // drain discards the rest of the response body, provided that it is short and arrives promptly. left is the number of
