@@ -89,7 +89,7 @@ race_full() {
 	local processes='/(bench|chaos|deploy|docs|examples|uitest)' no_goroutines='^godwit/(internal/repotest|transfer|syncs(/batch|/filter|/plan)?$)'
 	list=$(go list -tags integration ./... | grep -vE -e "$processes" -e "$no_goroutines")
 	mapfile -t packages <<<"$list"
-	go_test_race -tags integration "${packages[@]}"
+	go_test_race -tags integration -timeout 1h "${packages[@]}"
 	# These long tests make concurrent calls.
 	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
 }
@@ -218,8 +218,9 @@ long_tier() {
 	PATH=$azurite_dir/bin:$nodejs_tools:$PATH:$s3_tools:$proxy_tools GODWIT_TEST_LONG=1 GODWIT_TEST_SEED=$(seed) "$@"
 }
 
-# many_cases runs the long form of tests with thousands of small cases.
-many_cases() { long_tier go test -tags integration -exec "$(in_memory)" -timeout 1h "$@"; }
+# many_cases runs the long form of tests with thousands of small cases. The timeout covers the whole of .ci/run all,
+# because a background step gets almost no CPU time until the other steps finish.
+many_cases() { long_tier go test -tags integration -exec "$(in_memory)" -timeout 4h "$@"; }
 
 # in_memory prints a command prefix that saves a quarter of the CPU time at the cost of memory. Garbage is collected
 # less often, and temporary files are in /dev/shm if that has 2 GiB free.
