@@ -60,3 +60,24 @@ func TestChecksumCoversBytesHashedBeforeKill(t *testing.T) {
 		}
 	})
 }
+
+// TestChecksumDownloadRepairsHashedPart damages a part after it was hashed, while the download keeps running.
+func TestChecksumDownloadRepairsHashedPart(t *testing.T) {
+	t.Parallel()
+	const partCount = 16
+	systemtest.InBubble(t, partCount, func(b *systemtest.Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: systemtest.PartSize} }
+		withChecksum := func(s *request.Spec) { s.SHA256 = b.Source.Content().SHA256() }
+		node := b.Node()
+		b.Create(node, b.Spec("t", systemtest.OneConnection, withChecksum), true)
+		systemtest.Settle(8 * time.Second)
+		if b.Get(node, "t").State.Gen.HashedBytes < systemtest.PartSize {
+			b.Fatal("the first part was not hashed during the download")
+		}
+		b.Objects.Damage(1)
+		b.Completed(node, "t")
+		if got := b.Objects.Commits(); got != partCount+1 {
+			b.Errorf("stored %d parts, want %d", got, partCount+1)
+		}
+	})
+}

@@ -133,6 +133,8 @@ type CompleteOptions struct {
 	// A modified part results in ErrPartLost. Callers should set it when they did not just write
 	// the parts themselves.
 	Check bool
+	// CheckIfModified is like Check, but only if another program may have changed a local file since its parts were written.
+	CheckIfModified bool
 	// Metadata, Inherited and Header are stored with the object; see [BeginOptions]. The permissions of a local file are limited by
 	// the umask and by those of the file it replaces.
 	Metadata  content.Metadata

@@ -34,6 +34,8 @@ type folder struct {
 	inMemory func() bool
 	// isView returns the cached result of [disk.IsFUSEView] for the folder.
 	isView func() bool
+	// isRemote reports whether the folder is on a network or FUSE file system.
+	isRemote func() bool
 	// defaultACL returns the ACL that new entries inherit, or nil.
 	defaultACL func() []byte
 	// bootTag is the tag that [Backend.growingName] adds to the names of partial files in this folder. It is empty
@@ -43,7 +45,7 @@ type folder struct {
 	// The following fields are guarded by folders.mu. The last user closes the folder, unless
 	// uploads in it are expected to continue soon.
 	users   int
-	uploads map[string]*sync.Mutex
+	uploads map[string]bool
 	// closeScheduled is true while a call to closeUnused is pending.
 	closeScheduled, closed bool
 }
@@ -53,6 +55,7 @@ func newFolder(root *os.Root) (*folder, error) {
 	f := &folder{Root: root, opened: time.Now()}
 	f.inMemory = sync.OnceValue(func() bool { return isInMemory(f.handle) })
 	f.isView = sync.OnceValue(func() bool { return volumeOf(f.info) == 0 && disk.IsFUSEView(root.Name()) })
+	f.isRemote = sync.OnceValue(func() bool { return volumeOf(f.info) == 0 && isRemote(root.Name()) })
 	f.defaultACL = sync.OnceValue(func() []byte { return readDefaultACL(root.Name()) })
 	var err error
 	// Open with nonBlock, because package os would otherwise spend four system calls setting and clearing O_NONBLOCK.
@@ -175,18 +178,14 @@ func (p *objectFolder) expectPut() {
 	p.folders.lastPut = p.folder
 }
 
-// uploadBegun marks an upload as active in the folder until uploadEnded is called. It returns the lock shared by the
-// upload's writers.
-func (p *objectFolder) uploadBegun(id string) *sync.Mutex {
+// uploadBegun marks an upload as active in the folder until uploadEnded is called.
+func (p *objectFolder) uploadBegun(id string) {
 	p.folders.mu.Lock()
 	defer p.folders.mu.Unlock()
 	if p.uploads == nil {
-		p.uploads = map[string]*sync.Mutex{}
+		p.uploads = map[string]bool{}
 	}
-	if p.uploads[id] == nil {
-		p.uploads[id] = &sync.Mutex{}
-	}
-	return p.uploads[id]
+	p.uploads[id] = true
 }
 
 func (p *objectFolder) uploadEnded(id string) {

@@ -39,7 +39,7 @@ func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if err := checkToken(op, up.Name, opts.Token); err != nil {
 		return backend.Info{}, err
 	}
-	c := &publisher{o: o, objectFolder: p, op: op, up: up, opts: opts}
+	c := &publisher{o: o, objectFolder: p, op: op, up: up, opts: opts, writes: o.writeGuards.remove(up)}
 	defer c.close()
 	c.file, err = p.openFile(up.ID, os.O_RDWR, 0)
 	switch {
@@ -71,6 +71,8 @@ type publisher struct {
 	opts backend.CompleteOptions
 	// file is the partial file, or the published object.
 	file *os.File
+	// writes is nil if this process did not write the partial file.
+	writes *writeGuard
 	// noJournal is true if there is no journal to remove.
 	noJournal bool
 	// labeled is true if the upload token was stored in the file's extended attributes during this call.
@@ -162,7 +164,7 @@ func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 	if err != nil {
 		return err
 	}
-	if c.opts.Check {
+	if c.opts.Check || (c.opts.CheckIfModified && !c.writes.isUnmodified(partial)) {
 		unverified = parts
 	}
 	if err := c.check(ctx, unverified); err != nil {
