@@ -85,11 +85,16 @@ func TestListEndsDespiteBrokenLinksAtItsEnd(t *testing.T) {
 
 func TestListEndsInSecondsDespiteALinkToAPage(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
-		server := startBrokenServer(t, portalPage)
+		// Canary requests are at least a second apart. If the page came at once, the random backoff would decide which
+		// attempts are followed by one, and so how many attempts are needed.
+		server := startBrokenServer(t, func(w http.ResponseWriter, r *http.Request) {
+			time.Sleep(time.Second)
+			portalPage(w, r)
+		})
 		n := startLongRetryNode(t)
 		n.startList(server.url, "good", 3)
 		n.startList(server.url, "bad", 1)
-		time.Sleep(45 * time.Second) // the longest backoffs of six attempts add up to 31 s
+		time.Sleep(25 * time.Second) // five attempts and their longest backoffs add up to 20 s
 		n.expect("bad0", pb.Transfer_FAILED, true)
 	})
 }
