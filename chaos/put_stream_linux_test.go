@@ -114,6 +114,15 @@ func (w *streamWorld) feed(p fedPut, content []byte) {
 	}
 }
 
+// awaitActiveTransfers waits until the queued and running transfers finish, with any result.
+func (w *streamWorld) awaitActiveTransfers() {
+	w.Helper()
+	ids := w.shell(0, `"$0" transfer ls --status queued,running | awk 'NR > 1 { print $1 }'`).stdout
+	for id := range strings.FieldsSeq(ids) {
+		wait(w, start(w, w.env, "transfer", "watch", id, "--quiet"))
+	}
+}
+
 func (w *streamWorld) wantObject(want []byte) {
 	w.Helper()
 	if got := w.s3.Objects()["bucket/dump"]; !bytes.Equal(got, want) {
@@ -333,6 +342,9 @@ func TestKillStreamedPut_Long(t *testing.T) {
 			}
 			// The next night's backup is not blocked.
 			w.s3.SetFaults(nil)
+			if victim == "guest" {
+				w.awaitActiveTransfers() // the host's node uploads the input it received before it notices the kill
+			}
 			next := w.startPut(dumpURL, flags...)
 			io.WriteString(next.input, "next")
 			next.input.Close()
