@@ -34,12 +34,16 @@ func TestRepeatedPipeChecksTheSource(t *testing.T) {
 	for name, tc := range map[string]struct {
 		checksum, changed, outage bool
 		behavior                  webtest.Behavior
+		first, second             []string // more arguments
 	}{
 		"unchanged":                 {},
 		"unchanged with a checksum": {checksum: true},
 		"unchanged after an outage": {outage: true},
 		"changed":                   {changed: true},
 		"changed with a checksum":   {changed: true, checksum: true},
+		"changed with -X GET":       {changed: true, first: []string{"-X", "GET"}, second: []string{"-X", "GET"}},
+		"changed with a body":       {changed: true, first: []string{"--data-raw", "q"}, second: []string{"--data-raw", "q"}},
+		"changed with another ID":   {changed: true, first: []string{"--id", "monday"}, second: []string{"--id", "tuesday"}},
 		"changed without a validator": {
 			changed:  true,
 			behavior: webtest.Behavior{ETag: webtest.ETagNone, Modified: webtest.ModifiedNone},
@@ -55,7 +59,7 @@ func TestRepeatedPipeChecksTheSource(t *testing.T) {
 				}
 				return []string{"--checksum", "sha256:" + g.origin.SHA256()}
 			}
-			g.killAfterDownload(1, checksum()...)
+			g.killAfterDownload(1, slices.Concat(tc.first, checksum())...)
 			if tc.changed {
 				g.origin.Change()
 			}
@@ -71,7 +75,7 @@ func TestRepeatedPipeChecksTheSource(t *testing.T) {
 			}
 			g.origin.ResetLedger()
 
-			got := godwit(t, g.env, slices.Concat(g.args, checksum())...)
+			got := godwit(t, g.env, slices.Concat(g.args, tc.second, checksum())...)
 			if got.code != 0 {
 				t.Fatalf("got exit code %d: %s", got.code, got.stderr)
 			}

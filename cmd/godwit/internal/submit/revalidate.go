@@ -70,16 +70,12 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 
 // shouldCheckSource reports whether to check the source for changes when overwriting is disabled.
 func (q *acquirer) shouldCheckSource(last, want *pb.Transfer) bool {
+	// A request with a custom method or a body may have side effects, so never repeat it just for this check.
+	onlyReads := want.GetMethod() == "" && len(want.GetBody()) == 0 && want.GetBodySource() == nil
 	had := commitIn(last.GetResponse().GetHeaders())
 	wanted := commitIn(want.GetHeaders())
 	otherCommit := had != "" && wanted != "" && had != wanted
-	return hasStoredSource(want) || otherCommit || (q.checkRemote && onlyReads(want) && !keptWhatExisted(last))
-}
-
-// onlyReads reports whether t's request can be repeated just to check for changes. A request with a custom method or a
-// body may have side effects.
-func onlyReads(t *pb.Transfer) bool {
-	return t.GetMethod() == "" && len(t.GetBody()) == 0 && t.GetBodySource() == nil
+	return hasStoredSource(want) || otherCommit || (q.checkRemote && onlyReads && !keptWhatExisted(last))
 }
 
 func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }

@@ -47,10 +47,8 @@ func (p *pipeWriter) Write(data []byte) (int, error) {
 
 // ToStdout streams a download to standard output, then deletes the transfer and its file.
 func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
-	if !r.CustomID && onlyReads(want) {
-		// A killed command may have left its file. Use that only if it is up to date, and otherwise replace it.
-		want.IfExists = pb.ExistsPolicy_OVERWRITE
-	}
+	// A killed command may have left its file. Use that only if it is up to date, and otherwise replace it.
+	want.IfExists = pb.ExistsPolicy_OVERWRITE
 	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID, inScript: !cli.IsTerminal(r.App.Stderr)}
 	found, err := q.acquire(ctx, want)
 	if err != nil {
