@@ -2,7 +2,7 @@
 # The steps of .ci/run that build and try what users install: packages, images, charts and the release.
 
 # The benchmarks compare with this commit.
-readonly last_release=01818fee2
+readonly last_release=5c806e7a1
 
 # packages builds the Debian package, checks its content, and verifies its systemd units.
 packages() {

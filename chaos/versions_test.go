@@ -28,7 +28,7 @@ func TestOldReleasesAreRefused_Long(t *testing.T) {
 			} else if err != nil {
 				t.Fatal(err)
 			}
-			rollBack(t, old, commit == "c3b36fa") // 0.8.0 has all filters that status needs
+			rollBack(t, old, commit == "c3b36fa" || commit == "01818fe") // these have all filters that status needs
 		})
 	}
 }

@@ -28,8 +28,7 @@ func WithPlaceRetries(ctx context.Context, retries int32, waiting func(*pb.Retry
 }
 
 // WithRetryUnavailable returns a context that controls whether the retries configured by [WithPlaceRetries] also apply
-// when a location is unavailable, for example because it refuses connections. Servers running release 0.9.0 ignore this
-// setting.
+// when a location is unavailable, for example because it refuses connections.
 func WithRetryUnavailable(ctx context.Context, enabled bool) context.Context {
 	return context.WithValue(ctx, retryUnavailableKey{}, enabled)
 }

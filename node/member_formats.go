@@ -34,9 +34,9 @@ func (n *Node) checkFormat(ctx context.Context) error {
 }
 
 // isOutdated reports whether a node runs a release older than the previous one. The record format usually shows this,
-// but 0.8.0 has the same format as 0.9.0 and must be recognized by its version string.
+// but 0.8.0 and 0.9.0 have the same format as 0.10.0 and must be recognized by their version strings.
 func isOutdated(format uint32, version string) bool {
-	return format < record.LastReleaseFormat || strings.HasPrefix(version, "0.8.")
+	return format < record.LastReleaseFormat || strings.HasPrefix(version, "0.8.") || strings.HasPrefix(version, "0.9.")
 }
 
 // checkRelease returns an error if a member is too old for this node to join it.

@@ -52,7 +52,7 @@ func TestNodesBeforeTheLastReleaseAreRefused(t *testing.T) {
 }
 
 func TestOutdatedVersionWithTheLastFormatIsRefused(t *testing.T) {
-	for version, want := range map[string]bool{"0.8.0": true, "0.8.0+devel": true, "0.9.0": false, "0.10.8": false, "embedded": false} {
+	for version, want := range map[string]bool{"0.8.0": true, "0.9.0+devel": true, "0.10.0": false, "0.10.8": false, "embedded": false} {
 		err := checkRelease(actors.Member{Name: "n2", Format: record.LastReleaseFormat, Version: version})
 		if errcode.Has(err, errcode.NodeOutdated) != want {
 			t.Errorf("joining a node of version %s returned %v, want a refusal: %t", version, err, want)

@@ -79,7 +79,7 @@ const (
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
-const LastRelease = "0.9.0"
+const LastRelease = "0.10.0"
 
 // formatOf returns the format version that a record body is written with.
 func formatOf(body proto.Message) uint32 {

@@ -144,7 +144,7 @@ func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *s
 // probeWithRetries is like [probe], but retries an unavailable source unless the command is detached or an earlier
 // source already used up the retries.
 func (sf *sourceFinder) probeWithRetries(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest, spent bool) error {
-	ctx = client.WithRetryUnavailable(ctx, false) // retry here instead, which also works with 0.9.0 servers
+	ctx = client.WithRetryUnavailable(ctx, false) // retry here instead
 	policy := retry.Policy{Retryable: isTransient, Waiting: sf.retryPrinter()}
 	if sf.retriesUnavailable() && !spent {
 		policy.Retries = int(sf.retries)

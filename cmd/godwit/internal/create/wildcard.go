@@ -38,7 +38,7 @@ func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesReque
 // expands reports whether w should be treated as a pattern: no entry has that literal name and at least one file
 // matches. It retries during an outage, just as a transfer of the literal name would.
 func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
-	ctx = client.WithRetryUnavailable(ctx, false) // retry here instead, which also works with 0.9.0 servers
+	ctx = client.WithRetryUnavailable(ctx, false) // retry here instead
 	policy := retry.Policy{Retries: int(m.retries), Retryable: isTransient, Waiting: m.retryPrinter()}
 	expands, err := retry.Get(ctx, policy, func() (bool, error) { return m.expandsNow(ctx, s, w, to) })
 	if err != nil && ctx.Err() != nil {

@@ -58,7 +58,7 @@ func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.B
 	if err := a.Print(done, func(w io.Writer) { bulkText(w, done, req.GetDryRun()) }); err != nil {
 		return err
 	}
-	// Version 0.9.0 servers count the transfers that they left unchanged in Kept, but do not list them in Refused.
+	// Refused lists only the first 100 transfers, while Kept counts all that a completion group needs.
 	if n := max(len(done.GetRefused()), int(done.GetKept())); n > 0 {
 		return &cli.Error{
 			Code:    cli.CodeSomeFailed,

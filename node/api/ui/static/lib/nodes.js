@@ -11,8 +11,7 @@ const method = 'ClusterService/ListNodes';
 export let nodes = []; // empty for a caller who may not list them
 let outdated = false; // the last attempt to list them failed
 
-// A node of version 0.9.0 responds without deadNodes.
-export const allNodes = (response) => [...response.nodes, ...response.deadNodes ?? []];
+export const allNodes = (response) => [...response.nodes, ...response.deadNodes];
 
 export async function loadNodes() {
   try {
