@@ -16,8 +16,8 @@ const selectBlocker = `SELECT CASE wait_event WHEN 'SyncRep' THEN 'commits are w
 
 // findBlocker runs selectBlocker, and returns "" if it fails.
 func findBlocker(ctx context.Context, conn *pgconn.PgConn) string {
-	if results, err := conn.Exec(ctx, selectBlocker).ReadAll(); err == nil && len(results) > 0 {
-		return firstValue(results[0])
+	if row, _ := queryRow(ctx, conn, selectBlocker); row != nil {
+		return string(row[0])
 	}
 	return ""
 }
@@ -25,6 +25,6 @@ func findBlocker(ctx context.Context, conn *pgconn.PgConn) string {
 // Blocker returns the reason why requests are timing out, or "" if none is known. A blocked connection cannot run the
 // diagnostic query itself, but it is replaced when it times out, so the query runs on each new connection.
 func (s *Store) Blocker() string {
-	blocker, _ := s.pool.cfg.blocker.Load().(string)
+	blocker, _ := s.pool.primary.blocker.Load().(string)
 	return blocker
 }

@@ -5,15 +5,17 @@ import (
 	"context"
 	"errors"
 	"net"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"godwit/internal/panics"
 )
 
 const (
-	// connectTimeout is the default timeout for connecting to each host. It is short enough that a request still has
-	// time to try the next host.
+	// connectTimeout is the default timeout for connecting to each address. It is short enough that a request still has
+	// time to try the others.
 	connectTimeout = 4 * time.Second
 	closeTimeout   = time.Second
 )
@@ -25,9 +27,15 @@ const keepAlive = `SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 2
 // connecting is the context key that marks a dial for a new connection.
 type connecting struct{}
 
-// connect opens a connection to the first host that accepts writes and is on the expected PostgreSQL timeline. It
-// rereads the password file and the certificates on every call, so that they can be replaced while a node is running.
-func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
+// endpoint is one address of a host, with the configuration that connects only to it.
+type endpoint struct {
+	address string
+	cfg     *pgconn.Config
+}
+
+// endpoints returns every address of every host, and an error for the hosts that cannot be resolved. It rereads the
+// password file and the certificates on every call, so that they can be replaced while a node is running.
+func (c *Config) endpoints(ctx context.Context) (all []endpoint, err error) {
 	cfg, err := c.resolve()
 	if err != nil {
 		return nil, err
@@ -35,24 +43,45 @@ func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	cfg.ConnectTimeout = cmp.Or(cfg.ConnectTimeout, connectTimeout)
 	cfg.RuntimeParams["application_name"] = cmp.Or(cfg.RuntimeParams["application_name"], "godwit")
 	cfg.DialFunc = dial
-	blocker := ""
-	cfg.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-		if err := c.timelines.check(ctx, conn, nil); err != nil {
-			return err
+	sameHost := func(a, b *pgconn.FallbackConfig) bool { return a.Host == b.Host && a.Port == b.Port }
+	for _, host := range slices.CompactFunc(hostsOf(cfg), sameHost) {
+		ips := []string{host.Host}
+		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network != "unix" {
+			var failed error
+			ips, failed = c.lookup(ctx, host.Host)
+			err = errors.Join(err, failed)
 		}
-		blocker = findBlocker(ctx, conn)
-		return conn.Exec(ctx, keepAlive).Close()
+		for _, ip := range ips {
+			one := cfg.Copy()
+			tries := slices.DeleteFunc(hostsOf(one), func(other *pgconn.FallbackConfig) bool { return !sameHost(host, other) })
+			one.Host, one.Port = host.Host, host.Port
+			one.TLSConfig, one.Fallbacks = tries[0].TLSConfig, tries[1:]
+			one.LookupFunc = func(context.Context, string) ([]string, error) { return []string{ip}, nil }
+			_, address := pgconn.NetworkAddress(ip, host.Port)
+			all = append(all, endpoint{address, one})
+		}
 	}
+	return all, err
+}
+
+// visit connects to the endpoints concurrently. It returns the primaries among them, and the errors of the others.
+func visit(ctx context.Context, endpoints []endpoint, schema string) ([]candidate, error) {
 	ctx = context.WithValue(ctx, connecting{}, true)
-	if strings.Contains(c.address, ",") && !c.timelines.current.Load() {
-		if err := c.timelines.survey(ctx, cfg); err != nil {
-			return nil, err
+	found := make([]candidate, len(endpoints))
+	errs := make([]error, len(endpoints))
+	panics.ForEach(ctx, len(endpoints), endpoints, func(i int, e endpoint) {
+		e.cfg.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) (err error) {
+			if found[i].server, err = identify(ctx, conn, e.address, schema); err != nil {
+				return err
+			}
+			found[i].blocker = findBlocker(ctx, conn)
+			return conn.Exec(ctx, keepAlive).Close()
 		}
-	}
-	conn, err := pgconn.ConnectConfig(ctx, cfg)
-	c.timelines.current.Store(err == nil)
-	c.blocker.Store(blocker)
-	return conn, err
+		conn, err := pgconn.ConnectConfig(ctx, e.cfg)
+		found[i].conn = conn
+		errs[i] = cmp.Or(errors.Unwrap(err), err) // the wrapper only repeats the user and the database
+	})
+	return slices.DeleteFunc(found, func(c candidate) bool { return c.conn == nil }), errors.Join(errs...)
 }
 
 // dial opens new connections, but refuses the extra connection that pgx uses to cancel a timed-out request. Canceling a

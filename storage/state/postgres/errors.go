@@ -16,6 +16,7 @@ import (
 // SQLSTATE codes and classes.
 const (
 	codeProtocol           = "08P01"
+	codeReadOnly           = "25006"
 	classLogin             = "28"
 	codeNoDatabase         = "3D000"
 	codeNoSchema           = "3F000"
@@ -30,9 +31,19 @@ const (
 	codeQueryCanceled      = "57014"
 )
 
-var errReadOnly = errors.New("database is read-only or a standby; specify the primary in the URL, or all hosts separated by commas")
+var (
+	errStandby       = errors.New("server is a standby")
+	errReadOnly      = errors.New("database is read-only; check its free disk space and default_transaction_read_only")
+	errFormerPrimary = errors.New("server is a former primary; keep it stopped, or restart all nodes to return to its older state")
+	errServerChanged = errors.New("database server was restarted or replaced")
+	errIncomplete    = errors.New("incomplete response from server")
+)
 
-var errIncomplete = errors.New("incomplete response from server")
+// hasCode reports whether err is a server error with the given SQLSTATE code.
+func hasCode(err error, code string) bool {
+	refusal, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && refusal.Code == code
+}
 
 // isFull reports whether the server or PgBouncer rejected a connection because it has too many.
 func isFull(err error) bool {
@@ -78,17 +89,17 @@ func connectFailure(err error) *failure {
 	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return &failure{storage.ErrDenied, fmt.Errorf("%w; check the host name and sslrootcert", untrusted)}
 	}
-	if _, ok := errors.AsType[*pgconn.ConnectError](err); !ok {
+	if _, joined := err.(interface{ Unwrap() []error }); !joined {
 		return &failure{storage.ErrUnavailable, fmt.Errorf("cannot connect to the database: %w", err)}
 	}
-	// pgx reports each connection attempt, with and without TLS, on a separate line.
-	attempts := slices.Compact(strings.Split(errors.Unwrap(err).Error(), "\n"))
+	// Each connection attempt, with and without TLS, is on a separate line.
+	attempts := slices.Compact(strings.Split(err.Error(), "\n"))
 	text := strings.Join(attempts, "; ")
 	if errors.Is(err, errFormerPrimary) { // put the cause first, because long messages are truncated
 		return &failure{storage.ErrUnavailable, fmt.Errorf("refusing a former primary, and no other host is usable (%s)", text)}
 	}
-	if errors.Is(err, pgconn.ErrReadOnlyConnection) {
-		return &failure{storage.ErrUnavailable, fmt.Errorf("%w (%s)", errReadOnly, text)}
+	if errors.Is(err, errStandby) {
+		return &failure{storage.ErrUnavailable, fmt.Errorf("found only a standby; specify the primary in the URL, or all hosts separated by commas (%s)", text)}
 	}
 	return &failure{storage.ErrUnavailable, errors.New("cannot connect to the database: " + text)}
 }
@@ -98,8 +109,8 @@ func connectFailure(err error) *failure {
 func requestFailure(err error) *failure {
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 	switch {
-	case errors.Is(err, pgconn.ErrReadOnlyConnection):
-		return &failure{storage.ErrUnavailable, errReadOnly}
+	case errors.Is(err, errReadOnly), errors.Is(err, errServerChanged):
+		return &failure{storage.ErrUnavailable, err}
 	case errors.Is(err, context.DeadlineExceeded):
 		return &failure{storage.ErrUnknown, fmt.Errorf("database is not responding: %w", err)}
 	case !ok || refusal.SeverityUnlocalized != "ERROR":

@@ -13,13 +13,17 @@ import (
 	"godwit/storage/state/postgres/postgrestest"
 )
 
-// behindProxy returns a store that has the record "first", and three idle connections.
-func behindProxy(t *testing.T) (*Store, *postgrestest.Proxy) {
-	server := shared(t)
+func proxyTo(t *testing.T, server *postgrestest.Server) *postgrestest.Proxy {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	proxy := postgrestest.NewProxy(listener, server.Addr)
 	t.Cleanup(proxy.Close)
+	return proxy
+}
+
+// behindProxy returns a store that has the record "first", and three idle connections.
+func behindProxy(t *testing.T) (*Store, *postgrestest.Proxy) {
+	proxy := proxyTo(t, shared(t))
 	s := open(t, fresh(proxy.Addr))
 	for range 3 {
 		check(t, s.pool.others.conns.CreateResource(t.Context()))
@@ -141,7 +145,7 @@ func TestUnreplicatedCommitStaysInvisible_Long(t *testing.T) {
 		defer giveUp()
 		postgrestest.Await(ctx, postgrestest.URL(server.Addr), "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
 	}()
-	if _, err := transact(ctx, conn.Value(), []statement{s.query(insertRecord, "k", "1", "body")}); err == nil {
+	if _, err := transact(ctx, conn.Value(), s.pool.primary.current(), []statement{s.query(insertRecord, "k", "1", "body")}); err == nil {
 		t.Fatal("the commit has not waited")
 	}
 	disconnect(conn.Value())

@@ -48,6 +48,10 @@ type lane[C any] struct {
 // spareKey is the context key that marks a connection attempt as optional, because it only adds capacity to the pool.
 type spareKey struct{}
 
+func asSpare(ctx context.Context) context.Context { return context.WithValue(ctx, spareKey{}, true) }
+
+func isSpare(ctx context.Context) bool { return ctx.Value(spareKey{}) != nil }
+
 // newLane returns a lane that opens at most limit connections. The caller must close it.
 func newLane[C any](c connector[C], limit int) (l *lane[C], err error) {
 	l = &lane[C]{connector: c, permits: make(chan struct{}, limit), wanted: make(chan struct{}, 1)}
@@ -69,7 +73,7 @@ func (l *lane[C]) close() {
 
 func (l *lane[C]) open(ctx context.Context) (C, error) {
 	conn, err := l.connect(ctx)
-	if err != nil || ctx.Value(spareKey{}) == nil {
+	if err != nil || !isSpare(ctx) {
 		return conn, err
 	}
 	crowded, err := l.crowded(ctx, conn)
@@ -199,7 +203,7 @@ func (l *lane[C]) resize(ctx context.Context) {
 
 // grow opens connections one at a time while requests are waiting.
 func (l *lane[C]) grow(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithValue(ctx, spareKey{}, true), requestTimeout)
+	ctx, cancel := context.WithTimeout(asSpare(ctx), requestTimeout)
 	defer cancel()
 	if err := retry.Sleep(ctx, growDelay); err != nil {
 		return err

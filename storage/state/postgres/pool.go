@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"godwit/internal/panics"
 	"godwit/storage"
 )
 
@@ -24,18 +25,25 @@ const (
 type pool struct {
 	leases, others *lane[*pgconn.PgConn]
 	cfg            *Config
+	primary        *primary
+	stopWatching   context.CancelFunc
 }
 
 func newPool(cfg *Config) (p pool, err error) {
 	p.cfg = cfg
-	server := connector[*pgconn.PgConn]{connect: cfg.connect, disconnect: disconnect, crowded: crowded}
+	p.primary = &primary{cfg: cfg}
+	server := connector[*pgconn.PgConn]{connect: p.primary.connect, disconnect: disconnect, crowded: crowded}
 	if p.leases, err = newLane(server, leaseConnections); err != nil {
 		return p, err
 	}
 	if p.others, err = newLane(server, cfg.connections); err != nil {
 		p.leases.close()
+		return p, err
 	}
-	return p, err
+	ctx, stop := context.WithCancel(context.Background())
+	p.stopWatching = stop
+	panics.Go(ctx, func() { p.primary.watch(ctx) })
+	return p, nil
 }
 
 // acquire returns a connection that was recently used or pinged.
@@ -72,14 +80,15 @@ func ping(ctx context.Context, conn *pgconn.PgConn) error {
 func (p pool) discard(ctx context.Context, conn borrowed[*pgconn.PgConn], cause error) {
 	broken := conn.Value().IsClosed() && ctx.Err() == nil
 	conn.Destroy()
-	if broken || errors.Is(cause, pgconn.ErrReadOnlyConnection) {
-		p.cfg.timelines.current.Store(false)
+	if broken || errors.Is(cause, errReadOnly) || errors.Is(cause, errServerChanged) {
+		p.primary.connected.Store(false)
 		p.leases.conns.Reset()
 		p.others.conns.Reset()
 	}
 }
 
 func (p pool) close() {
+	p.stopWatching()
 	p.leases.close()
 	p.others.close()
 }

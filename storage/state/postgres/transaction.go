@@ -25,8 +25,10 @@ func query(sql string, args ...string) statement {
 
 // localSettings makes commits durable regardless of the server's default, without weakening a stricter setting. It also
 // sets a timeout shorter than requestTimeout, so that the server aborts a blocked statement before the node gives up on
-// it.
-const localSettings = `SELECT current_setting('transaction_read_only'), set_config('statement_timeout', '6s', true),
+// it. On any server other than the one that started at $1, it prevents the transaction from writing.
+const localSettings = `SELECT ` + startTime + `, current_setting('transaction_read_only'),
+	CASE WHEN ` + startTime + ` <> $1 THEN set_config('transaction_read_only', 'on', true) END,
+	set_config('statement_timeout', '6s', true),
 	CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
 
 // read runs read-only statements and returns a result for each.
@@ -48,7 +50,7 @@ func (p pool) write(ctx context.Context, statements ...statement) ([]*pgconn.Res
 		conn.Release()
 		return nil, &failure{storage.ErrUnavailable, err}
 	}
-	results, err := transact(ctx, conn.Value(), statements)
+	results, err := transact(ctx, conn.Value(), p.primary.current(), statements)
 	if err != nil {
 		p.discard(ctx, conn, err)
 		return nil, requestFailure(err).at(p.cfg.String())
@@ -57,21 +59,30 @@ func (p pool) write(ctx context.Context, statements ...statement) ([]*pgconn.Res
 	return results, nil
 }
 
-func transact(ctx context.Context, conn *pgconn.PgConn, statements []statement) ([]*pgconn.Result, error) {
+// transact runs statements in one transaction, provided that conn leads to the given server.
+func transact(ctx context.Context, conn *pgconn.PgConn, on server, statements []statement) ([]*pgconn.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	binary := []int16{1}
 	var batch pgconn.Batch
 	batch.ExecParams("BEGIN ISOLATION LEVEL READ COMMITTED", nil, nil, nil, nil)
-	batch.ExecParams(localSettings, nil, nil, nil, nil)
+	batch.ExecParams(localSettings, [][]byte{[]byte(on.started)}, nil, nil, nil)
 	for _, s := range statements {
 		batch.ExecParams(s.sql, s.args, nil, binary, binary)
 	}
 	batch.ExecParams("COMMIT", nil, nil, nil, nil)
 	results, err := conn.ExecBatch(ctx, &batch).ReadAll()
+	if len(results) > 1 && len(results[1].Rows) > 0 {
+		settings := results[1].Rows[0]
+		readOnly := string(settings[1]) == "on"
+		switch {
+		case string(settings[0]) != on.started:
+			return nil, errServerChanged
+		case readOnly && (on.writable || hasCode(err, codeReadOnly)): // another server may have been promoted
+			return nil, errReadOnly
+		}
+	}
 	switch {
-	case len(results) > 1 && firstValue(results[1]) == "on": // a pooler keeps its clients connected through a failover
-		return nil, pgconn.ErrReadOnlyConnection
 	case err != nil:
 		return nil, err
 	case len(results) != len(statements)+3:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -11,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -35,19 +35,14 @@ type Config struct {
 	// user is the userinfo with its "@", and address is the hosts and the database. Both are percent-encoded.
 	user, address string
 	parameters    url.Values
-	ignored       map[string]bool
-
-	// timelines and blocker hold server state discovered while connecting.
-	timelines timelines
-	blocker   atomic.Value
+	lookup        pgconn.LookupFunc
 }
 
 // ParseURL parses a libpq connection URI, with the additional parameters schema, pool_max_conns and spool. It reads no
 // files. Errors quote only known parameter names, because any part of a malformed URL may be the password.
 func ParseURL(raw string) (*Config, error) {
 	_, rest, isURL := strings.Cut(raw, "://")
-	c := &Config{schema: defaultSchema, connections: defaultConnections, parameters: url.Values{}, ignored: map[string]bool{}}
-	c.timelines.newest = map[string]string{}
+	c := &Config{schema: defaultSchema, connections: defaultConnections, parameters: url.Values{}, lookup: net.DefaultResolver.LookupHost}
 	end := strings.LastIndexByte(rest, '@') + 1
 	c.user = rest[:end]
 	address, query, _ := strings.Cut(rest[end:], "?")
@@ -90,11 +85,7 @@ func (c *Config) set(name, value string) (err error) {
 		return errors.New("search_path cannot select the state schema; use schema=NAME")
 	case name == "target_session_attrs" && !slices.Contains([]string{"any", "read-write", "primary"}, value):
 		return errors.New("only the primary is supported; remove target_session_attrs")
-	case name == "gssencmode" && value == "require":
-		return errors.New(noGSSAPI + "; replace gssencmode=require with sslmode=verify-full")
-	case ignoredParameters[name] != "":
-		c.ignored[name] = true
-	case slices.Contains(libpqParameters, name):
+	case slices.Contains(libpqParameters, name), ignoredParameters[name] != "", protections[name].variable != "":
 		c.parameters.Set(name, value)
 	case slices.Contains(foreignParameters, name):
 		return errors.New(name + " is a parameter for a different client; remove it from the URL")
@@ -124,5 +115,8 @@ func (c *Config) resolve() (*pgconn.Config, error) {
 	if refusal, ok := errors.AsType[*pgconn.ParseConfigError](err); ok {
 		refusal.ConnString = c.String()
 	}
-	return resolved, err
+	if err != nil {
+		return nil, err
+	}
+	return resolved, applyParameters(resolved)
 }

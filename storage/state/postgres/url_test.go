@@ -70,7 +70,7 @@ func FuzzParseURL(f *testing.F) {
 }
 
 func TestIgnoredParameters(t *testing.T) {
-	for _, name := range []string{"sslcrl", "keepalives_idle", "tcp_user_timeout", "gssencmode", "client_encoding", "load_balance_hosts"} {
+	for _, name := range []string{"keepalives_idle", "tcp_user_timeout", "gsslib", "client_encoding", "load_balance_hosts"} {
 		cfg, err := ParseURL("postgres://127.0.0.1/db?sslmode=require&" + name + "=sesame")
 		check(t, err)
 		resolved, err := cfg.resolve()

@@ -27,6 +27,7 @@ type Proxy struct {
 	Lost sync.Map
 
 	listener net.Listener
+	server   atomic.Value
 	commits  atomic.Int64
 	// clients maps each open connection to whether its responses are being discarded.
 	clients sync.Map
@@ -35,17 +36,21 @@ type Proxy struct {
 // NewProxy returns a proxy that forwards connections from listener to server until it is closed.
 func NewProxy(listener net.Listener, server string) *Proxy {
 	p := &Proxy{Addr: listener.Addr().String(), listener: listener}
+	p.MoveTo(server)
 	go func() {
 		for {
 			client, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			go p.forward(client, server)
+			go p.forward(client, p.server.Load().(string))
 		}
 	}()
 	return p
 }
+
+// MoveTo sends new connections to another server, as a change in DNS does.
+func (p *Proxy) MoveTo(server string) { p.server.Store(server) }
 
 // Drop closes the current connections.
 func (p *Proxy) Drop() {

@@ -53,34 +53,60 @@ func New(tb testing.TB) *Server {
 }
 
 // Open starts a server. The caller must close it.
-func Open() (*Server, error) {
-	return open(func(dir string) error {
-		if err := os.WriteFile(filepath.Join(dir, "password"), []byte(Password), 0o644); err != nil {
-			return err
-		}
-		return run(dir, "initdb", "--pgdata=data", "--no-sync", "--username="+User, "--pwfile=password", "--auth=scram-sha-256",
-			"--encoding=UTF8", "--locale-provider=icu", "--icu-locale=en-US")
-	})
+func Open() (*Server, error) { return open(initialize) }
+
+func initialize(dir string) error {
+	if err := os.WriteFile(filepath.Join(dir, "password"), []byte(Password), 0o644); err != nil {
+		return err
+	}
+	return run(dir, "initdb", "--pgdata=data", "--no-sync", "--username="+User, "--pwfile=password", "--auth-host=scram-sha-256",
+		"--auth-local=trust", "--encoding=UTF8", "--locale-provider=icu", "--icu-locale=en-US")
 }
 
 // Standby starts a server that replicates s.
 func (s *Server) Standby(tb testing.TB) *Server {
 	tb.Helper()
-	standby, err := open(func(dir string) error {
-		return run(dir, "pg_basebackup", "--pgdata=data", "--no-sync", "--checkpoint=fast", "--write-recovery-conf", "--dbname="+URL(s.Addr))
-	})
-	Check(tb, err)
-	tb.Cleanup(standby.Close)
-	return standby
+	return s.backUp(tb, "--write-recovery-conf")
 }
 
-func open(initialize func(dir string) error) (*Server, error) {
+// Copy starts a primary from a base backup of s.
+func (s *Server) Copy(tb testing.TB) *Server {
+	tb.Helper()
+	return s.backUp(tb)
+}
+
+func (s *Server) backUp(tb testing.TB, options ...string) *Server {
+	tb.Helper()
+	other, err := open(func(dir string) error {
+		return run(dir, "pg_basebackup", append(options, "--pgdata=data", "--no-sync", "--checkpoint=fast", "--dbname="+URL(s.Addr))...)
+	})
+	Check(tb, err)
+	tb.Cleanup(other.Close)
+	return other
+}
+
+// Upgrade stops the server, moves its data to a new database system with pg_upgrade, and starts it again.
+func (s *Server) Upgrade(tb testing.TB) {
+	tb.Helper()
+	postgres, err := command("", "postgres")
+	Check(tb, err)
+	programs, err := filepath.EvalSymlinks(postgres.Path)
+	Check(tb, err)
+	Check(tb, run(s.dir, "pg_ctl", "stop", "--pgdata=data"))
+	Check(tb, os.Rename(filepath.Join(s.dir, "data"), filepath.Join(s.dir, "old")))
+	Check(tb, initialize(s.dir))
+	Check(tb, run(s.dir, "pg_upgrade", "--old-datadir=old", "--new-datadir=data", "--old-bindir="+filepath.Dir(programs),
+		"--username="+User, "--no-sync", "--link"))
+	Check(tb, s.Start())
+}
+
+func open(create func(dir string) error) (*Server, error) {
 	dir, err := newFolder()
 	if err != nil {
 		return nil, err
 	}
 	s := &Server{Addr: webtest.FreeAddress(), dir: dir}
-	if err = initialize(dir); err == nil {
+	if err = create(dir); err == nil {
 		err = s.Start()
 	}
 	if err != nil {
@@ -116,9 +142,15 @@ func (s *Server) Close() {
 // returns its address.
 func (s *Server) Pooler(tb testing.TB) string {
 	tb.Helper()
+	return s.PoolerFor(tb, s.Addr)
+}
+
+// PoolerFor is like Pooler, but reaches the server through another loopback address.
+func (s *Server) PoolerFor(tb testing.TB, server string) string {
+	tb.Helper()
 	addr := webtest.FreeAddress()
 	host, port, _ := net.SplitHostPort(addr)
-	_, serverPort, _ := net.SplitHostPort(s.Addr)
+	_, serverPort, _ := net.SplitHostPort(server)
 	settings := fmt.Sprintf(`[databases]
 postgres = host=%[1]s port=%[3]s
 [pgbouncer]
