@@ -23,6 +23,7 @@ func (s *service) plain(calls http.Handler, guard apigate.Guard, syncs Syncs) ht
 		Completions: s,
 		Syncs:       streams,
 		Failure:     s.failure,
+		Watchers:    &s.watchers,
 		Authorize: func(procedure string, next http.Handler) http.Handler {
 			return guard.Authorize(apigate.RouteOf(procedure), next)
 		},

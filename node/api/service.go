@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors/record"
+	"godwit/node/api/apigate"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -16,7 +17,7 @@ import (
 
 // service implements TransferService on an Engine, ClusterService on a Cluster, and the services of
 // groups and tasks on Sets. The methods are documented in protos/godwit/v1. A service is used by
-// many goroutines and holds no state of its own.
+// many goroutines and holds no state except for the number of watchers.
 type service struct {
 	engine  Engine
 	cluster Cluster
@@ -36,6 +37,7 @@ type service struct {
 	noService  bool
 	closing    <-chan struct{}
 	log        *slog.Logger
+	watchers   apigate.Watchers
 
 	serviceRuns func() bool
 	retryFor    time.Duration

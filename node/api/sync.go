@@ -299,6 +299,11 @@ func (s syncService) DeleteSync(ctx context.Context, req *connect.Request[pb.Del
 }
 
 func (s syncService) WatchSync(ctx context.Context, req *connect.Request[pb.WatchSyncRequest], stream *connect.ServerStream[pb.Sync]) error {
+	done, e := s.watchers.Add(ctx)
+	if e != nil {
+		return e
+	}
+	defer done()
 	return s.FollowRun(ctx, req.Msg, stream.Send)
 }
 

@@ -21,6 +21,11 @@ const maxWatched = 10000
 // WatchTransfers streams transfers as they change, until all that were named
 // are terminal or the node stops.
 func (s *service) WatchTransfers(ctx context.Context, req *connect.Request[pb.WatchTransfersRequest], stream *connect.ServerStream[pb.WatchTransfersResponse]) error {
+	done, e := s.watchers.Add(ctx)
+	if e != nil {
+		return e
+	}
+	defer done()
 	return s.follow(ctx, req.Msg, func(res *pb.WatchTransfersResponse, more bool) error {
 		apigate.HoldFlush(ctx, more)
 		return stream.Send(res)

@@ -32,6 +32,8 @@ type Config struct {
 	Entries func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error
 	// Syncs is nil if the node does not support syncs.
 	Syncs Syncs
+	// Watchers limits the open watches.
+	Watchers *apigate.Watchers
 	// Failure converts an error of Transfers to an API error.
 	Failure func(ctx context.Context, method string, err error) *connect.Error
 }
@@ -123,6 +125,12 @@ func (g get) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case format == formatJSON:
 		g.Calls.ServeHTTP(w, rpcRequest(r, g.route.procedure, body))
 	default:
+		done, e := g.Watchers.Add(r.Context())
+		if e != nil {
+			apigate.Refuse(w, r, e.Code.Info().HTTP, e)
+			return
+		}
+		defer done()
 		g.watch(w, r, format, body)
 	}
 }
