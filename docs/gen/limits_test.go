@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -40,7 +39,7 @@ var limits = map[string]string{
 	"wildcard matches in `cp` or `mv` without `-r`":            "cmd/godwit/internal/create.maxMatches",
 	"files in a `cp`, `mv` or `put` with several sources":      "cmd/godwit/internal/create.maxTargets",
 	"paths per sync":                                     "syncs/plan.MaxPaths",
-	"listed paths and checksums per command":             "syncs/plan.maxListItems",
+	"listed paths and checksums per command":             "syncs/plan.MaxListItems",
 	"total size of listed paths and checksums":           "syncs/plan.maxListBytes",
 	"total size of patterns per command":                 "syncs/plan.maxInlineListSize",
 	"size of patterns after expanding `{a,b}`":           "syncs/filter.maxExpanded",
@@ -62,14 +61,16 @@ var limits = map[string]string{
 	"tokens per namespace":                        "node/api/auth.maxTokens",
 	"bindings":                                    "node/api/auth.maxBindings",
 
-	"bytes in an API request":                              "node/api/apigate.MaxRequest",
-	"size of an API request that lists paths or checksums": "node/api/apigate.MaxListRequest",
-	"maximum page size":                                    "node/api.maxPage",
-	"JSON nesting depth in an API request":                 "node/api/translate.maxDepth",
-	"transfers created per request":                        "node/api.maxCreated",
-	"maximum `--slots`":                                    "node/config.maxSlots",
-	"minimum `--memory-budget`":                            "node/config.MinMemoryBudget",
-	"clock skew between a node and its S3 state store":     "storage/state/probe.skewFail",
+	"bytes in an API request":                                         "node/api/apigate.MaxRequest",
+	"size of an API request that lists paths or checksums":            "node/api/apigate.MaxListRequest",
+	"maximum page size":                                               "node/api.maxPage",
+	"values in an API request, where a nested object counts as three": "node/api/translate.MaxValues",
+	"open watches per namespace, per node":                            "node/api/apigate.maxNamespaceWatchers",
+	"open watches per node":                                           "node/api/apigate.maxWatchers",
+	"transfers created per request":                                   "node/api/translate.maxCreated",
+	"maximum `--slots`":                                               "node/config.maxSlots",
+	"minimum `--memory-budget`":                                       "node/config.MinMemoryBudget",
+	"clock skew between a node and its S3 state store":                "storage/state/probe.skewFail",
 
 	"`Retry-After` delay":               "internal/network.maxRetryAfter",
 	"`Retry-After` delay for a webhook": "transfer/task.maxRetryAfter",
@@ -100,41 +101,47 @@ var limits = map[string]string{
 	"connections per bucket, per node (`--host-connections`)":         "transfer/hostlimit.BucketConnections",
 }
 
-// TestLimitsAreThoseOfTheCode compares each row of docs/limits.md with the
-// constant that holds the limit.
-func TestLimitsAreThoseOfTheCode(t *testing.T) {
-	body, err := os.ReadFile(filepath.Join(root, "docs/limits.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, tables, _ := strings.Cut(string(body), "\n## Limits\n")
-	documented := map[string]bool{}
+type documentedLimit struct {
+	value       int64
+	causesError bool
+}
+
+// documentedLimits returns the rows of docs/limits.md.
+func documentedLimits(t *testing.T) map[string]documentedLimit {
+	_, tables, _ := strings.Cut(read(t, filepath.Join(root, "docs/limits.md")), "\n## Limits\n")
+	rows := map[string]documentedLimit{}
 	for line := range strings.Lines(tables) {
 		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| ---") || strings.HasPrefix(line, "| limit |") {
 			continue
 		}
 		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
-		what := cells[0]
-		value := cells[1]
-		documented[what] = true
+		value, err := parseLimit(cells[1])
+		if err != nil {
+			t.Fatalf("parsing the documented limit %q: %v", cells[0], err)
+		}
+		rows[cells[0]] = documentedLimit{value: value, causesError: len(cells) == 2} // a third cell says what happens instead
+	}
+	return rows
+}
+
+// TestLimitsAreThoseOfTheCode compares each row of docs/limits.md with the
+// constant that holds the limit.
+func TestLimitsAreThoseOfTheCode(t *testing.T) {
+	rows := documentedLimits(t)
+	for what, row := range rows {
 		place, known := limits[what]
 		if !known {
 			t.Errorf("%q has no constant in the table of this test", what)
 			continue
 		}
 		dot := strings.LastIndex(place, ".")
-		want, err := parseLimit(value)
-		if err != nil {
-			t.Errorf("parsing the documented limit %q: %v", what, err)
-			continue
-		}
 		got, err := constantOf(filepath.Join(root, place[:dot]), place[dot+1:])
-		if err != nil || got != want {
-			t.Errorf("%q: %s is %d (%v), not %s", what, place, got, err, value)
+		if err != nil || got != row.value {
+			t.Errorf("%q: %s is %d (%v), not %d", what, place, got, err, row.value)
 		}
 	}
 	for what := range limits {
-		if !documented[what] {
+		if _, documented := rows[what]; !documented {
 			t.Errorf("%q is not in docs/limits.md", what)
 		}
 	}

@@ -165,7 +165,7 @@ func TestBadInput(t *testing.T) {
 		{"nesting", "ListTransfers", strings.Repeat(`[`, 100000), errcode.JSON, ""},
 		{"nesting in a field", "CreateTransfer", with(`"id":` + strings.Repeat(`{"a":`, 100000)), errcode.JSON, "transfer.id"},
 		{"byte order mark", "ListTransfers", "\xef\xbb\xbf{}", errcode.JSON, ""},
-		{"invalid UTF-8", "CreateTransfer", with("\"id\":\"\xff\""), errcode.JSON, ""},
+		{"invalid UTF-8", "CreateTransfer", with("\"id\":\"\xff\""), errcode.JSON, "transfer.id"},
 		{"lone surrogate", "CreateTransfer", with(`"id":"\ud800"`), errcode.JSON, "transfer.id"},
 		{"NaN", "ListTransfers", `{"pageSize":NaN}`, errcode.JSON, "pageSize"},
 		{"array", "ListTransfers", `[]`, errcode.JSON, ""},
@@ -186,6 +186,10 @@ func TestBadInput(t *testing.T) {
 		{"time", "CreateTransfer", with(`"createTime":"CANARY"`), errcode.JSON, "transfer.createTime"},
 		{"label with escape", "CreateTransfer", with(`"labels":{"a":"\u001b[31m"}`), errcode.Label, "transfer.labels"},
 		{"2 MiB", "CreateTransfer", with(`"id":"` + strings.Repeat("a", 2<<20) + `"`), errcode.TooLarge, ""},
+		{"1,001 transfers", "CreateTransfers", `{"transfers":[` + strings.Repeat("{},", 1000) + `{}]}`, errcode.TooLarge, "transfers"},
+		{"number in a map", "CreateTransfer", with(`"labels":{"CANARY":1}`), errcode.JSON, "transfer.labels"},
+		{"string for endpoint", "CreateTransfers", `{"transfers":[{},{"body_source":"CANARY"}]}`, errcode.JSON, "transfers[1].bodySource"},
+		{"wrong bracket", "ListTransfers", `{"kinds":[}}`, errcode.JSON, "kinds"},
 		{"long reason", "CancelTransfer", `{"id":"t1","reason":"` + strings.Repeat("r", 2000) + `"}`, errcode.TooLarge, "reason"},
 	}
 	a := startAPI(t, nil)

@@ -22,8 +22,6 @@ import (
 )
 
 const (
-	// maxCreated is the maximum number of transfers that one call can create.
-	maxCreated = 1000
 	// parallelCreates is the number of transfers to store concurrently, which lets their writes share an fsync.
 	// parallelLocalCreates, used for a local disk, is lower because there is less latency to hide and each goroutine
 	// needs a large stack.
@@ -34,10 +32,6 @@ const (
 )
 
 func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.CreateTransfersRequest]) (*connect.Response[pb.CreateTransfersResponse], error) {
-	asked := req.Msg.GetTransfers()
-	if len(asked) > maxCreated {
-		return nil, errcode.FieldErrorf(errcode.TooLarge, "transfers", "cannot create more than %d transfers per request", maxCreated)
-	}
 	all, results, err := s.allWanted(ctx, req.Msg, req.Header())
 	if err != nil {
 		return nil, err

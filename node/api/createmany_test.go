@@ -44,7 +44,7 @@ func TestCreateTransfers(t *testing.T) {
 		}
 	}
 	var many []*pb.Transfer
-	for i := range maxCreated + 1 {
+	for i := range 1001 {
 		many = append(many, want("m"+strconv.Itoa(i), "file:///r/m"+strconv.Itoa(i)))
 	}
 	if _, err := a.connect().CreateTransfers(t.Context(), connect.NewRequest(&pb.CreateTransfersRequest{Transfers: many})); err == nil {

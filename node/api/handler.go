@@ -169,7 +169,6 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 		connect.WithInterceptors(interceptor{svc, cfg.Called, cfg.StoreError}, apigate.Interceptor{}),
 		connect.WithRecover(svc.recovered),
 	)
-	withLists := connect.WithHandlerOptions(options, connect.WithReadMaxBytes(apigate.MaxListRequest))
 	budget := apigate.NewBudget(cfg.TempDir)
 	closed := http.NewServeMux()
 	serve := func(path string, make func() http.Handler) {
@@ -190,13 +189,13 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 	service(godwitv1connect.CompletionServiceName, func() (string, http.Handler) { return godwitv1connect.NewCompletionServiceHandler(svc, options) })
 	service(godwitv1connect.GroupServiceName, func() (string, http.Handler) { return godwitv1connect.NewGroupServiceHandler(svc, options) })
 	service(godwitv1connect.TaskServiceName, func() (string, http.Handler) { return godwitv1connect.NewTaskServiceHandler(svc, options) })
-	service(godwitv1connect.PlaceServiceName, func() (string, http.Handler) { return godwitv1connect.NewPlaceServiceHandler(svc, withLists) })
+	service(godwitv1connect.PlaceServiceName, func() (string, http.Handler) { return godwitv1connect.NewPlaceServiceHandler(svc, options) })
 	if cfg.Remotes != nil {
 		service(godwitv1connect.RemoteServiceName, func() (string, http.Handler) { return godwitv1connect.NewRemoteServiceHandler(svc, options) })
 	}
 	if cfg.Syncs != nil {
 		service(godwitv1connect.SyncServiceName, func() (string, http.Handler) {
-			return godwitv1connect.NewSyncServiceHandler(syncService{svc, cfg.Syncs}, withLists)
+			return godwitv1connect.NewSyncServiceHandler(syncService{svc, cfg.Syncs}, options)
 		})
 	}
 	if cfg.Warm != nil {

@@ -18,7 +18,7 @@ import (
 
 // Size limits for path and checksum lists.
 const (
-	maxListItems = 1_000_000
+	MaxListItems = 1_000_000
 	maxListBytes = 48 << 20
 )
 
@@ -73,7 +73,7 @@ func textSize(texts []string) (size int) {
 
 // CheckSize returns an error if the list is too large.
 func (l List) CheckSize(field string) *errcode.Error {
-	if len(l.Files)+len(l.Checksums) <= maxListItems && l.Size() <= maxListBytes {
+	if len(l.Files)+len(l.Checksums) <= MaxListItems && l.Size() <= maxListBytes {
 		return nil
 	}
 	return errcode.Invalid(errcode.TooLarge, field, "list exceeds 1,000,000 paths and checksums or 48 MiB; split the list")

@@ -13,43 +13,48 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"godwit/node/api/translate"
 	"godwit/transfer/errcode"
 )
 
 const (
 	maxBuffered = 1 << 30 // total bytes of the request bodies that a node keeps on disk
 	bufferStep  = 1 << 20 // bytes of maxBuffered that a body reserves at a time
+	// smallValues is the number of values up to which a request is decoded without waiting for the budget.
+	smallValues = 25_000
 )
 
 // errBusy is returned when the node has no room for another large request. It deliberately does not use the
 // server.overloaded code, because released clients do not retry on that.
 var errBusy = errcode.Errorf(errcode.NotOwner, "node is busy with other large requests")
 
-// Budget limits the resources used by request bodies larger than [MaxRequest]. A body is first received into a
-// temporary file, so a slow sender uses no memory, and a waiting call does not block its HTTP/2 connection.
+// Budget limits the resources used by large requests, which have more than [MaxRequest] bytes or smallValues values.
+// A large body is first received into a temporary file, so a slow sender uses no memory, and a waiting call does not
+// block its HTTP/2 connection.
 // Budget is safe for concurrent use.
 type Budget struct {
 	dir  string
 	disk *semaphore.Weighted
-	// unary and streaming limit the total body size of the large calls that are being parsed or handled. They are
+	// unary and streaming limit the large calls that are being decoded or handled. They are
 	// separate because a streaming call, such as a folder comparison, can run for hours and must not block unary calls,
 	// such as creating a sync.
-	unary, streaming *semaphore.Weighted
+	unary, streaming pool
+}
+
+// pool has room for one request of the maximum size. A call reserves bytes before values, so calls cannot deadlock.
+type pool struct{ bytes, values *semaphore.Weighted }
+
+func newPool() pool {
+	return pool{bytes: semaphore.NewWeighted(MaxListRequest), values: semaphore.NewWeighted(translate.MaxValues)}
 }
 
 // NewBudget returns a budget that creates its temporary files in dir.
 func NewBudget(dir string) *Budget {
-	return &Budget{
-		dir:       dir,
-		disk:      semaphore.NewWeighted(maxBuffered),
-		unary:     semaphore.NewWeighted(MaxListRequest),
-		streaming: semaphore.NewWeighted(MaxListRequest),
-	}
+	return &Budget{dir: dir, disk: semaphore.NewWeighted(maxBuffered), unary: newPool(), streaming: newPool()}
 }
 
-// load reads a request body of at most MaxListRequest bytes and reserves its size in the memory semaphore. On success,
-// the caller must call memory.Release with the length of the body.
-func (b *Budget) load(ctx context.Context, r io.Reader, memory *semaphore.Weighted) (body []byte, err error) {
+// load reads a request body of at most MaxListRequest bytes and adds its size to held.
+func (b *Budget) load(ctx context.Context, r io.Reader, held *reservation) (body []byte, err error) {
 	defer func() {
 		if failed, ok := errors.AsType[*fs.PathError](err); ok {
 			err = errcode.Errorf(errcode.StoreUnavailable, "failed to buffer the request in the node's data folder: %v", failed.Err)
@@ -82,25 +87,54 @@ func (b *Budget) load(ctx context.Context, r io.Reader, memory *semaphore.Weight
 		size += n
 	}
 	if errors.Is(err, io.EOF) {
-		err = memory.Acquire(ctx, size)
+		err = held.addBytes(ctx, size)
 	}
 	if err != nil {
 		return nil, err
 	}
-	collectBefore(size)
 	body = make([]byte, size)
 	if _, err := file.ReadAt(body, 0); err != nil {
-		memory.Release(size)
 		return nil, err
 	}
 	cipher.NewCTR(block, iv).XORKeyStream(body, body)
 	return body, nil
 }
 
-// collectBefore frees garbage before a very large request is parsed or handled. Both steps make several copies
-// of the request at once, which would overshoot GOMEMLIMIT if the heap were already near it.
-func collectBefore(size int64) {
-	if size > MaxListRequest/4 {
+// reservation is the part of a pool that one call holds.
+type reservation struct {
+	pool          pool
+	bytes, values int64
+}
+
+func (r *reservation) addBytes(ctx context.Context, size int64) error {
+	if err := r.pool.bytes.Acquire(ctx, size); err != nil {
+		return err
+	}
+	r.bytes = size
+	return nil
+}
+
+func (r *reservation) addValues(ctx context.Context, count int64) error {
+	if count <= smallValues {
+		return nil
+	}
+	if err := r.pool.values.Acquire(ctx, count); err != nil {
+		return err
+	}
+	r.values = count
+	return nil
+}
+
+func (r *reservation) release() {
+	r.collect()
+	r.pool.values.Release(r.values)
+	r.pool.bytes.Release(r.bytes)
+}
+
+// collect frees the garbage that a very large request left. Otherwise the heap would grow to twice the request's peak
+// before the next collection.
+func (r *reservation) collect() {
+	if r.bytes > MaxListRequest/4 || r.values > translate.MaxValues/4 {
 		debug.FreeOSMemory()
 	}
 }

@@ -8,12 +8,16 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"golang.org/x/sync/semaphore"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
+	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
 
@@ -26,27 +30,26 @@ const (
 // smallBudget returns a budget with memory for one large body of each kind.
 func smallBudget(t *testing.T) *Budget {
 	b := NewBudget(t.TempDir())
-	b.unary = semaphore.NewWeighted(largeBody)
-	b.streaming = semaphore.NewWeighted(largeBody)
+	b.unary.bytes = semaphore.NewWeighted(largeBody)
+	b.streaming.bytes = semaphore.NewWeighted(largeBody)
 	return b
 }
 
 // heldCall is a call whose handler runs until the call is canceled.
 type heldCall struct {
 	*httptest.ResponseRecorder
-	received chan []byte
+	received chan proto.Message
 	cancel   func()
 }
 
 // startCall sends a body of unknown length, and returns when the call is blocked or has finished.
 func startCall(t *testing.T, b *Budget, path string, body io.Reader) heldCall {
 	ctx, cancel := context.WithCancel(t.Context())
-	call := heldCall{httptest.NewRecorder(), make(chan []byte, 1), cancel}
+	call := heldCall{httptest.NewRecorder(), make(chan proto.Message, 1), cancel}
 	r := httptest.NewRequestWithContext(ctx, http.MethodPost, path, io.NopCloser(body))
 	r.Header.Set("Content-Type", "application/proto")
 	go b.ReadBody(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		received, _ := io.ReadAll(r.Body)
-		call.received <- received
+		call.received <- r.Context().Value(decodedKey{}).(proto.Message)
 		<-ctx.Done()
 	})).ServeHTTP(call, r)
 	synctest.Wait()
@@ -55,15 +58,47 @@ func startCall(t *testing.T, b *Budget, path string, body io.Reader) heldCall {
 
 func (c heldCall) handled() bool { return len(c.received) > 0 }
 
-func bodyOfSize(size int) *bytes.Reader { return bytes.NewReader(bytes.Repeat([]byte("x"), size)) }
+// bodyOfSize returns a message of about 2 MiB that has only an unknown field.
+func bodyOfSize(size int) *bytes.Reader {
+	tag := protowire.AppendTag(nil, 999, protowire.BytesType)
+	return bytes.NewReader(protowire.AppendBytes(tag, make([]byte, size-len(tag)-3)))
+}
+
+func syncOf(files int, path string) (proto.Message, *bytes.Reader) {
+	m := &pb.CreateSyncRequest{Sync: &pb.Sync{Filter: &pb.SyncFilter{Files: slices.Repeat([]string{path}, files)}}}
+	body, _ := proto.Marshal(m)
+	return m, bytes.NewReader(body)
+}
+
+func TestShortCallsWithManyValuesWaitForTheBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := NewBudget(t.TempDir())
+		b.unary.values = semaphore.NewWeighted(3 * smallValues)
+		start := func(files int) heldCall {
+			_, body := syncOf(files, "a")
+			return startCall(t, b, createSync, body)
+		}
+		first, second, small := start(2*smallValues), start(2*smallValues), start(smallValues/2)
+		if !first.handled() || second.handled() || !small.handled() {
+			t.Fatalf("handled: %t, %t, %t; want all but the second call", first.handled(), second.handled(), small.handled())
+		}
+		first.cancel()
+		<-second.received
+		second.cancel()
+		synctest.Wait()
+		if !b.unary.values.TryAcquire(3 * smallValues) {
+			t.Error("the budget was not released")
+		}
+	})
+}
 
 func TestLargeCallsWaitForTheBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := smallBudget(t)
 		first := startCall(t, b, createSync, bodyOfSize(largeBody))
 		abandoned := startCall(t, b, createSync, bodyOfSize(largeBody))
-		content := bytes.Repeat([]byte("0123456789abcdef"), largeBody/16)
-		second := startCall(t, b, createSync, bytes.NewReader(content))
+		content, body := syncOf(largeBody/20, "0123456789abcdef")
+		second := startCall(t, b, createSync, body)
 		if !first.handled() || abandoned.handled() || second.handled() {
 			t.Fatalf("handled: %t, %t, %t; want only the first call", first.handled(), abandoned.handled(), second.handled())
 		}
@@ -76,12 +111,12 @@ func TestLargeCallsWaitForTheBudget(t *testing.T) {
 		abandoned.cancel()
 		synctest.Wait()
 		first.cancel()
-		if !bytes.Equal(<-second.received, content) {
+		if !proto.Equal(<-second.received, content) {
 			t.Error("the handler received a different body")
 		}
 		second.cancel()
 		synctest.Wait()
-		if !b.unary.TryAcquire(largeBody) || !b.disk.TryAcquire(maxBuffered) {
+		if !b.unary.bytes.TryAcquire(largeBody) || !b.disk.TryAcquire(maxBuffered) {
 			t.Error("the budget was not released")
 		}
 	})

@@ -10,8 +10,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Interceptor handles the steps that need decoded messages: it authorizes the action of BulkTransfers, and reports the
-// affected records to the audit log.
+// Interceptor handles the steps that need decoded messages: it hands over the request that [Budget.ReadBody] decoded,
+// authorizes the action of BulkTransfers, and reports the affected records to the audit log.
 type Interceptor struct{}
 
 // WrapUnary implements [connect.Interceptor].
@@ -21,14 +21,12 @@ func (Interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 		if routeRules[RouteOf(req.Spec().Procedure)].audit == "" {
 			event = nil
 		}
+		fill(ctx, req.Any())
 		describe(event, req.Any())
 		if bulk, ok := req.Any().(*pb.BulkTransfersRequest); ok {
 			if err := AccessOf(ctx).check(bulkRoute(bulk.GetAction())); err != nil {
 				return nil, err
 			}
-		}
-		if m, ok := req.Any().(proto.Message); ok {
-			collectBefore(int64(proto.Size(m)))
 		}
 		res, err := next(ctx, req)
 		if err == nil {
@@ -49,8 +47,8 @@ func bulkRoute(action pb.BulkTransfersRequest_Action) string {
 // WrapStreamingHandler implements [connect.Interceptor].
 func (Interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
-		if event := audit.From(ctx); event != nil && conn.Spec().StreamType == connect.StreamTypeServer {
-			conn = describedConn{conn, event}
+		if conn.Spec().StreamType == connect.StreamTypeServer {
+			conn = requestConn{conn, ctx}
 		}
 		return next(ctx, conn)
 	}
@@ -62,18 +60,29 @@ func (Interceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect
 	return next
 }
 
-// describedConn records a stream's request in the audit event.
-type describedConn struct {
+// requestConn hands over the only request of a server stream, and records it in the audit event.
+type requestConn struct {
 	connect.StreamingHandlerConn
-	event *audit.Event
+	ctx context.Context
 }
 
-func (c describedConn) Receive(message any) error {
+func (c requestConn) Receive(message any) error {
 	err := c.StreamingHandlerConn.Receive(message)
 	if err == nil {
-		describe(c.event, message)
+		fill(c.ctx, message)
+		describe(audit.From(c.ctx), message)
 	}
 	return err
+}
+
+type decodedKey struct{}
+
+// fill sets the fields of an empty request to those of the decoded one. Unlike [proto.Merge], it does not copy lists.
+func fill(ctx context.Context, request any) {
+	to := request.(proto.Message).ProtoReflect()
+	for field, value := range ctx.Value(decodedKey{}).(proto.Message).ProtoReflect().Range {
+		to.Set(field, value)
+	}
 }
 
 func describe(event *audit.Event, message any) {

@@ -3,6 +3,7 @@ package apigate
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -13,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/semaphore"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
@@ -82,8 +83,11 @@ func CheckRequest(next http.Handler) http.Handler {
 	})
 }
 
-// ReadBody reads and checks the body of a call that has passed [CheckRequest] and [Guard.Authorize]. A large body
+// ReadBody reads and decodes the body of a call that has passed [CheckRequest] and [Guard.Authorize]. A large request
 // counts against the budget until next returns.
+//
+// The protocol handler would copy the body, and cannot report decoding errors in the API's format. So next receives an
+// empty message, which [Interceptor] fills with the decoded one.
 func (b *Budget) ReadBody(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		method := methodOf(r.URL.Path)
@@ -91,20 +95,23 @@ func (b *Budget) ReadBody(next http.Handler) http.Handler {
 			serveStream(next, w, r)
 			return
 		}
-		memory := b.unary
+		held := &reservation{pool: b.unary}
 		if method.IsStreamingServer() {
-			memory = b.streaming
+			held.pool = b.streaming
 		}
-		body, e := b.receive(w, r, method, memory)
-		if len(body) > MaxRequest {
-			defer memory.Release(int64(len(body)))
-		}
+		defer held.release()
+		frame, _ := mediaType(r) // already validated by CheckRequest
+		var message proto.Message
+		body, e := b.receive(w, r, method, held)
 		if e == nil {
-			e = checkBody(r, method, body)
+			message, e = frame.decode(r.Context(), body, method.Input(), held)
 		}
 		switch {
 		case e == nil:
-			r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body))) // MultiReader drops the bytes once they are read
+			held.collect()
+			r = r.WithContext(context.WithValue(r.Context(), decodedKey{}, message))
+			r.Body = io.NopCloser(bytes.NewReader(frame.emptyMessage()))
+			r.ContentLength = -1
 			WithStatus(next, w, r)
 		case errors.Is(e.Err, os.ErrDeadlineExceeded):
 			Refuse(w, r, http.StatusRequestTimeout, e)
@@ -150,8 +157,8 @@ func checkStream(r *http.Request, frame framing) *errcode.Error {
 }
 
 // receive reads the body of a call that has a single request message, and times out if the client stalls. If the body
-// is larger than MaxRequest, its size is reserved in the memory semaphore.
-func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoreflect.MethodDescriptor, memory *semaphore.Weighted) ([]byte, *errcode.Error) {
+// is larger than MaxRequest, its size is added to held.
+func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoreflect.MethodDescriptor, held *reservation) ([]byte, *errcode.Error) {
 	limit := int64(MaxRequest)
 	timeout := bodyTimeout
 	if slices.Contains(listCalls, method.Name()) {
@@ -161,7 +168,7 @@ func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoref
 	source := http.MaxBytesReader(w, io.NopCloser(newDeadlineBody(w, r, time.Now().Add(timeout))), limit)
 	body, err := io.ReadAll(io.LimitReader(source, MaxRequest+1))
 	if err == nil && len(body) > MaxRequest {
-		body, err = b.load(r.Context(), io.MultiReader(bytes.NewReader(body), source), memory)
+		body, err = b.load(r.Context(), io.MultiReader(bytes.NewReader(body), source), held)
 	}
 	if err == nil {
 		return body, nil
@@ -176,20 +183,38 @@ func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoref
 	return nil, &errcode.Error{Code: errcode.JSON, Message: "request body was truncated or timed out", Err: err}
 }
 
-// checkBody checks that a body is one message. A JSON message must strictly match the called method.
-func checkBody(r *http.Request, method protoreflect.MethodDescriptor, body []byte) *errcode.Error {
-	frame, _ := mediaType(r) // already validated by CheckRequest
-	message := body
-	if frame.enveloped {
-		var e *errcode.Error
-		if message, e = unwrap(body); e != nil {
-			return e
+// decode decodes a body that must be one message of type md. It first counts the message's values and adds them to held.
+func (f framing) decode(ctx context.Context, body []byte, md protoreflect.MessageDescriptor, held *reservation) (_ proto.Message, e *errcode.Error) {
+	if f.enveloped {
+		if body, e = unwrap(body); e != nil {
+			return nil, e
 		}
 	}
-	if !frame.json {
-		return nil
+	count, decode := translate.CountProto, translate.DecodeProto
+	if f.json {
+		count, decode = translate.CountJSON, translate.DecodeJSON
 	}
-	return translate.CheckJSON(message, method.Input())
+	values, e := count(body, md)
+	if e != nil {
+		return nil, e
+	}
+	if held.addValues(ctx, int64(values)) != nil {
+		return nil, errBusy
+	}
+	messageType, _ := protoregistry.GlobalTypes.FindMessageByName(md.FullName()) // registered together with md
+	message := messageType.New().Interface()
+	return message, decode(body, message)
+}
+
+// emptyMessage returns a body that contains a message without fields.
+func (f framing) emptyMessage() (body []byte) {
+	if f.json {
+		body = []byte("{}")
+	}
+	if f.enveloped {
+		return append([]byte{0, 0, 0, 0, byte(len(body))}, body...)
+	}
+	return body
 }
 
 // unwrap extracts the message from a body that must contain exactly one envelope.

@@ -2,19 +2,18 @@ package translate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
 
 // JSONCodec is the API's JSON codec; its value is the codec name for Connect. It emits fields with default values and
-// rejects unknown fields. Except for client stream messages, requests have already passed [CheckJSON], which reports
-// detailed errors.
+// rejects unknown fields.
 type JSONCodec string
 
 // Name implements [connect.Codec].
@@ -44,11 +43,7 @@ func (JSONCodec) Unmarshal(data []byte, message any) error {
 	if !ok {
 		return fmt.Errorf("unmarshal %T: not a protobuf message", message)
 	}
-	read := decodeJSON
-	if _, streamed := message.(*pb.SpoolSourceRequest); streamed {
-		read = ReadJSON
-	}
-	if e := read(data, m); e != nil {
+	if e := ReadJSON(data, m); e != nil {
 		return e
 	}
 	return nil
@@ -56,15 +51,19 @@ func (JSONCodec) Unmarshal(data []byte, message any) error {
 
 // ReadJSON checks and decodes a message.
 func ReadJSON(data []byte, m proto.Message) *errcode.Error {
-	if e := CheckJSON(data, m.ProtoReflect().Descriptor()); e != nil {
+	if _, e := CountJSON(data, m.ProtoReflect().Descriptor()); e != nil {
 		return e
 	}
-	return decodeJSON(data, m)
+	return DecodeJSON(data, m)
 }
 
-func decodeJSON(data []byte, m proto.Message) *errcode.Error {
-	if protojson.Unmarshal(data, m) != nil {
-		return refusedJSON("", "request does not match the API schema") // protojson's error would echo the client's input
+// DecodeJSON decodes a request that passed [CountJSON].
+func DecodeJSON(data []byte, m proto.Message) *errcode.Error {
+	if protojson.Unmarshal(data, m) == nil {
+		return nil
 	}
-	return nil
+	// Look for a duplicate key, since protojson's error would echo the client's input.
+	proto.Reset(m)
+	_, e := scanJSON(data, m.ProtoReflect().Descriptor())
+	return cmp.Or(e, errcode.Errorf(errcode.JSON, "request does not match the API schema"))
 }

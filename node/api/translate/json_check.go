@@ -2,25 +2,24 @@ package translate
 
 import (
 	"bytes"
-	"encoding/base64"
-	"encoding/json"
+	"cmp"
+	"encoding/json/jsontext"
 	"errors"
-	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
-	"unicode/utf8"
 
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"godwit/internal/lazyregexp"
-	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
-
-// maxDepth is the maximum nesting depth of messages. The API's messages need five levels.
-const maxDepth = 32
 
 // valueCodes maps fields to the error code reported for an invalid value. Fields that are not listed use request.json.
 var valueCodes = map[protoreflect.FullName]errcode.Code{
@@ -39,78 +38,200 @@ var valueCodes = map[protoreflect.FullName]errcode.Code{
 	"godwit.v1.ReadTransferRequest.offset":       errcode.SizeInvalid,
 }
 
-// CheckJSON checks that data is a single JSON object that strictly matches the message md. protojson alone would accept
-// numbers in unusual notations, and its errors contain values. CheckJSON's errors name the field, never its value.
-func CheckJSON(data []byte, md protoreflect.MessageDescriptor) *errcode.Error {
+// A scalarType describes a type that JSON writes as a single token.
+type scalarType struct {
+	// message has the same JSON form as the type, so that protojson can check a value on its own.
+	message proto.Message
+	want    string
+	code    errcode.Code
+}
+
+// scalarTypes lists the API's types other than enums and its own messages.
+var scalarTypes = map[string]scalarType{
+	"bool":                      {(*wrapperspb.BoolValue)(nil), "true or false", errcode.JSON},
+	"string":                    {(*wrapperspb.StringValue)(nil), "a string", errcode.JSON},
+	"bytes":                     {(*wrapperspb.BytesValue)(nil), "a Base64 string", errcode.JSON},
+	"int32":                     {(*wrapperspb.Int32Value)(nil), "a 32-bit integer", errcode.JSON},
+	"int64":                     {(*wrapperspb.Int64Value)(nil), "a 64-bit integer", errcode.JSON},
+	"double":                    {(*wrapperspb.DoubleValue)(nil), "a number", errcode.JSON},
+	"google.protobuf.Timestamp": {(*timestamppb.Timestamp)(nil), "an RFC 3339 timestamp", errcode.JSON},
+	"google.protobuf.Duration":  {(*durationpb.Duration)(nil), "a duration in seconds, such as 3600s", errcode.Duration},
+	fieldMaskType:               {(*fieldmaskpb.FieldMask)(nil), "a comma-separated list of field names, such as readOnly,url", errcode.JSON},
+}
+
+const fieldMaskType = "google.protobuf.FieldMask"
+
+func typeName(field protoreflect.FieldDescriptor) string {
+	if field.Message() != nil {
+		return string(field.Message().FullName())
+	}
+	return field.Kind().String()
+}
+
+// CountJSON is like [CountProto] for a request in JSON. It also reports what protojson would reject, except for
+// duplicate keys in maps, because protojson's errors contain values. CountJSON's errors name the field instead.
+func CountJSON(data []byte, md protoreflect.MessageDescriptor) (int, *errcode.Error) {
+	return scanJSON(data, md, jsontext.AllowDuplicateNames(true)) // finding them takes as much memory as the map
+}
+
+func scanJSON(data []byte, md protoreflect.MessageDescriptor, options ...jsontext.Options) (int, *errcode.Error) {
 	switch {
 	case len(data) == 0:
-		return refusedJSON("", "request body is empty; send {} for an empty request")
-	case bytes.HasPrefix(data, []byte("\xef\xbb\xbf")):
-		return refusedJSON("", "request body starts with a byte order mark")
-	case !utf8.Valid(data):
-		return refusedJSON("", "request body is not valid UTF-8")
+		return 0, errcode.Errorf(errcode.JSON, "request body is empty; send {} for an empty request")
+	case bytes.HasPrefix(data, []byte("\ufeff")):
+		return 0, errcode.Errorf(errcode.JSON, "request body starts with a byte order mark")
 	}
-	c := &jsonChecker{dec: json.NewDecoder(bytes.NewReader(data))}
-	c.dec.UseNumber()
-	token, e := c.next("")
-	if e != nil {
+	s := &jsonScanner{dec: jsontext.NewDecoder(bytes.NewBuffer(data), options...), root: md}
+	if e := s.message(md); e != nil {
+		if len(s.key) <= maxValueSize { // the pointer would be a copy of a huge key
+			e.Field = fieldPath(md, s.dec.StackPointer())
+		}
+		if e.Code == errcode.TooLarge {
+			e.Field, _, _ = strings.Cut(e.Field, "[") // the list is at fault, not its last element
+		}
+		return 0, e
+	}
+	if _, err := s.dec.ReadToken(); !errors.Is(err, io.EOF) {
+		return 0, errcode.Errorf(errcode.JSON, "unexpected data after the JSON object")
+	}
+	return s.values, nil
+}
+
+// jsonScanner follows a document through the fields of a message. It stops at the first error, so the decoder's
+// position names the field. The nesting is bounded because no request type is recursive.
+type jsonScanner struct {
+	counter
+	dec  *jsontext.Decoder
+	root protoreflect.MessageDescriptor
+	key  jsontext.Value // the key that was read last
+}
+
+func (s *jsonScanner) malformed(err error) *errcode.Error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, jsontext.ErrDuplicateName):
+		return errcode.Errorf(errcode.JSON, "duplicate key")
+	}
+	return errcode.Errorf(errcode.JSON, "malformed JSON or invalid UTF-8 after byte %d", s.dec.InputOffset())
+}
+
+// next reads a key or a scalar. It returns nil at the start of an object or array.
+func (s *jsonScanner) next() (jsontext.Value, *errcode.Error) {
+	if kind := s.dec.PeekKind(); kind == '{' || kind == '[' {
+		_, err := s.dec.ReadToken()
+		return nil, s.malformed(err)
+	}
+	value, err := s.dec.ReadValue()
+	return value, cmp.Or(s.malformed(err), checkValueSize(value))
+}
+
+// each reads the object or array that begins with open, and calls item to read each value in it.
+func (s *jsonScanner) each(open jsontext.Kind, want string, item func() *errcode.Error) *errcode.Error {
+	found := s.dec.PeekKind()
+	_, e := s.next()
+	if e != nil || found != open {
+		return cmp.Or(e, errcode.Errorf(errcode.JSON, "must be %s", want))
+	}
+	for s.dec.PeekKind() != '}' && s.dec.PeekKind() != ']' {
+		if open == '{' {
+			if s.key, e = s.next(); e != nil {
+				return e
+			}
+		}
+		if e := item(); e != nil {
+			return e
+		}
+	}
+	_, err := s.dec.ReadToken()
+	return s.malformed(err)
+}
+
+func (s *jsonScanner) message(md protoreflect.MessageDescriptor) *errcode.Error {
+	want := "a JSON object"
+	if md != s.root && md.Fields().ByName("url") != nil {
+		want = `an object, such as {"url": "…"}`
+	}
+	var seen []protoreflect.FieldDescriptor
+	return s.each('{', want, func() *errcode.Error {
+		key := unquote(s.key)
+		field := fieldNamed(md, key)
+		switch {
+		case field == nil:
+			advice := placeAdvice(md, fieldPath(s.root, s.dec.StackPointer().Parent()), key)
+			return &errcode.Error{Code: errcode.JSON, Reason: errcode.UnknownField, Message: "unknown field " + shown(key) + advice}
+		case slices.Contains(seen, field):
+			return s.malformed(jsontext.ErrDuplicateName)
+		}
+		seen = append(seen, field)
+		return s.field(field)
+	})
+}
+
+func (s *jsonScanner) field(field protoreflect.FieldDescriptor) *errcode.Error {
+	switch {
+	case s.dec.PeekKind() == 'n': // null stands for an absent field
+		_, e := s.next()
+		return cmp.Or(e, s.add(field, 1))
+	case field.IsList():
+		return s.each('[', "an array", func() *errcode.Error { return s.value(field, field) })
+	case field.IsMap():
+		return s.each('{', "an object", func() *errcode.Error { return s.value(field, field.MapValue()) })
+	}
+	return s.value(field, field)
+}
+
+// value reads one value of a field. typ differs from field only for a map.
+func (s *jsonScanner) value(field, typ protoreflect.FieldDescriptor) *errcode.Error {
+	scalar, isScalar := scalarTypes[typeName(typ)]
+	if typ.Message() != nil && !isScalar {
+		if e := s.message(typ.Message()); e != nil {
+			return e
+		}
+		return s.add(field, objectWeight)
+	}
+	value, e := s.next()
+	weight := 1
+	if typeName(typ) == fieldMaskType {
+		weight += bytes.Count(value, []byte(","))
+	}
+	switch e = cmp.Or(e, s.add(field, weight)); {
+	case e != nil:
 		return e
-	}
-	if token != json.Delim('{') {
-		return refusedJSON("", "request body must be a JSON object")
-	}
-	if e := c.message(md, "", 1); e != nil {
-		return e
-	}
-	if _, err := c.dec.Token(); !errors.Is(err, io.EOF) {
-		return refusedJSON("", "unexpected data after the JSON object")
+	case typ.Kind() == protoreflect.StringKind && value.Kind() == '"':
+		return nil
+	case typ.Enum() != nil && typ.Enum().Values().ByName(protoreflect.Name(unquote(value))) == nil: // protojson accepts any number
+		return errcode.Errorf(errcode.Enum, "must be one of %s", enumNames(typ.Enum()))
+	case isScalar && protojson.Unmarshal(value, scalar.message.ProtoReflect().New().Interface()) != nil:
+		return errcode.Errorf(cmp.Or(valueCodes[field.FullName()], scalar.code), "must be %s", scalar.want)
 	}
 	return nil
 }
 
-func refusedJSON(field, format string, args ...any) *errcode.Error {
-	return errcode.FieldErrorf(errcode.JSON, field, format, args...)
+// unquote returns the text of a JSON string, or "" for any other value.
+func unquote(value jsontext.Value) string {
+	text, _ := jsontext.AppendUnquote(nil, value)
+	return string(text)
 }
 
-// jsonChecker walks the tokens of one document.
-type jsonChecker struct{ dec *json.Decoder }
-
-func (c *jsonChecker) next(path string) (json.Token, *errcode.Error) {
-	token, err := c.dec.Token()
-	if err != nil {
-		return nil, refusedJSON(path, "malformed JSON at byte %d", c.dec.InputOffset())
-	}
-	return token, nil
-}
-
-// message checks the rest of an object whose opening brace was read.
-func (c *jsonChecker) message(md protoreflect.MessageDescriptor, path string, depth int) *errcode.Error {
-	if depth > maxDepth {
-		return refusedJSON(path, "JSON is nested too deeply")
-	}
-	seen := make(map[protoreflect.FieldNumber]bool)
-	for c.dec.More() {
-		key, e := c.key(path)
-		if e != nil {
-			return e
+// fieldPath converts a position in a message to a path such as transfer.mirrors[0].url. It omits the keys of maps.
+func fieldPath(md protoreflect.MessageDescriptor, at jsontext.Pointer) (path string) {
+	inList := false
+	for token := range at.Tokens() {
+		if inList {
+			path, inList = path+"["+shown(token)+"]", false
+			continue
 		}
-		field := fieldNamed(md, key)
+		field := fieldNamed(md, token)
 		if field == nil {
-			e = refusedJSON(join(path, shown(key)), "unknown field %s%s", shown(key), placeAdvice(md, path, key))
-			e.Reason = errcode.UnknownField
-			return e
+			return join(path, shown(token))
 		}
-		name := join(path, field.JSONName())
-		if seen[field.Number()] {
-			return refusedJSON(name, "duplicate key")
-		}
-		seen[field.Number()] = true
-		if e := c.field(field, name, depth); e != nil {
-			return e
+		path, md, inList = join(path, field.JSONName()), field.Message(), field.IsList()
+		if field.IsMap() {
+			break
 		}
 	}
-	_, e := c.next(path)
-	return e
+	return path
 }
 
 // fieldNamed finds a field by its name in JSON or in the .proto file, or returns nil.
@@ -138,193 +259,6 @@ func placeAdvice(md protoreflect.MessageDescriptor, path, key string) string {
 		if advice := placeAdvice(field.Message(), join(path, field.JSONName()), key); advice != "" {
 			return advice
 		}
-	}
-	return ""
-}
-
-func (c *jsonChecker) key(path string) (string, *errcode.Error) {
-	token, e := c.next(path)
-	if e != nil {
-		return "", e
-	}
-	// Object keys are always strings.
-	key, _ := token.(string)
-	return key, nil
-}
-
-func (c *jsonChecker) field(fd protoreflect.FieldDescriptor, path string, depth int) *errcode.Error {
-	token, e := c.next(path)
-	switch {
-	case e != nil:
-		return e
-	case token == nil:
-		// null stands for an absent field.
-		return nil
-	case fd.IsMap() && token == json.Delim('{'):
-		return c.entries(fd, path, depth)
-	case fd.IsList() && token == json.Delim('['):
-		return c.elements(fd, path, depth)
-	case fd.IsMap():
-		return refusedJSON(path, "must be an object")
-	case fd.IsList():
-		return refusedJSON(path, "must be an array")
-	}
-	return c.value(fd, token, path, depth)
-}
-
-func (c *jsonChecker) entries(fd protoreflect.FieldDescriptor, path string, depth int) *errcode.Error {
-	seen := make(map[string]bool)
-	for c.dec.More() {
-		key, e := c.key(path)
-		if e != nil {
-			return e
-		}
-		if seen[key] {
-			return refusedJSON(path, "duplicate key")
-		}
-		seen[key] = true
-		token, e := c.next(path)
-		if e != nil {
-			return e
-		}
-		if e := c.value(fd.MapValue(), token, path, depth); e != nil {
-			return e
-		}
-	}
-	_, e := c.next(path)
-	return e
-}
-
-func (c *jsonChecker) elements(fd protoreflect.FieldDescriptor, path string, depth int) *errcode.Error {
-	for i := 0; c.dec.More(); i++ {
-		name := fmt.Sprintf("%s[%d]", path, i)
-		token, e := c.next(name)
-		if e != nil {
-			return e
-		}
-		if e := c.value(fd, token, name, depth); e != nil {
-			return e
-		}
-	}
-	_, e := c.next(path)
-	return e
-}
-
-// value checks one value, whose first token was read.
-func (c *jsonChecker) value(fd protoreflect.FieldDescriptor, token json.Token, path string, depth int) *errcode.Error {
-	if fd.Message() != nil && !wellKnown(fd) {
-		if _, isString := token.(string); isString && fieldNamed(fd.Message(), "url") != nil {
-			return refusedJSON(path, `must be an object, such as {"url": "…"}`)
-		}
-		if token != json.Delim('{') {
-			return refusedJSON(path, "must be an object")
-		}
-		return c.message(fd.Message(), path, depth+1)
-	}
-	if want := scalar(fd, token); want != "" {
-		code, special := valueCodes[fd.FullName()]
-		switch {
-		case special:
-		case fd.Kind() == protoreflect.EnumKind:
-			code = errcode.Enum
-		case isDuration(fd):
-			code = errcode.Duration
-		default:
-			code = errcode.JSON
-		}
-		return &errcode.Error{Code: code, Field: path, Message: "must be " + want}
-	}
-	return nil
-}
-
-// scalar returns a description of the expected value, or "" if the value is valid.
-func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
-	text, isString := token.(string)
-	switch fd.Kind() {
-	case protoreflect.BoolKind:
-		if _, ok := token.(bool); !ok {
-			return "true or false"
-		}
-	case protoreflect.StringKind:
-		if !isString || strings.ContainsRune(text, utf8.RuneError) {
-			return "a valid Unicode string"
-		}
-	case protoreflect.BytesKind:
-		if _, err := base64.StdEncoding.DecodeString(text); !isString || err != nil {
-			return "a standard Base64 string"
-		}
-	case protoreflect.EnumKind:
-		if !isString || fd.Enum().Values().ByName(protoreflect.Name(text)) == nil {
-			return "one of " + enumNames(fd.Enum())
-		}
-	case protoreflect.MessageKind:
-		if isDuration(fd) {
-			return duration(token)
-		}
-		if isFieldMask(fd) {
-			return fieldMask(token)
-		}
-		if _, err := time.Parse(time.RFC3339Nano, text); !isString || err != nil {
-			return "an RFC 3339 timestamp"
-		}
-	case protoreflect.Int32Kind:
-		return integer(token, 32)
-	case protoreflect.Int64Kind:
-		return integer(token, 64)
-	case protoreflect.DoubleKind:
-		number, _ := token.(json.Number)
-		if _, err := number.Float64(); err != nil {
-			return "a number"
-		}
-	}
-	return ""
-}
-
-// wellKnown reports whether a field is a message that JSON writes as a string.
-func wellKnown(fd protoreflect.FieldDescriptor) bool {
-	return isDuration(fd) || isFieldMask(fd) || fd.Message().FullName() == "google.protobuf.Timestamp"
-}
-
-func isFieldMask(fd protoreflect.FieldDescriptor) bool {
-	return fd.Message().FullName() == "google.protobuf.FieldMask"
-}
-
-// fieldMask accepts a comma-separated list of JSON field names.
-func fieldMask(token json.Token) string {
-	text, isString := token.(string)
-	if !isString || !chars.Only(text, ",.") {
-		return "a comma-separated list of field names, such as readOnly,url"
-	}
-	return ""
-}
-
-func isDuration(fd protoreflect.FieldDescriptor) bool {
-	return fd.Message() != nil && fd.Message().FullName() == "google.protobuf.Duration"
-}
-
-// durationPattern matches a duration in the protobuf JSON format.
-var durationPattern = lazyregexp.New(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]{1,9})?s$`)
-
-// duration checks that token is a number of seconds followed by "s". It allows up to eleven digits, which is more than
-// any field needs.
-func duration(token json.Token) string {
-	if text, isString := token.(string); !isString || !durationPattern().MatchString(text) {
-		return "a duration in seconds, such as 3600s"
-	}
-	return ""
-}
-
-// integer accepts a decimal integer, as a JSON number or a string.
-func integer(token json.Token, bits int) string {
-	text := ""
-	switch t := token.(type) {
-	case json.Number:
-		text = t.String()
-	case string:
-		text = t
-	}
-	if _, err := strconv.ParseInt(text, 10, bits); err != nil || strings.HasPrefix(text, "+") {
-		return fmt.Sprintf("a %d-bit integer", bits)
 	}
 	return ""
 }
