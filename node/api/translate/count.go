@@ -2,6 +2,7 @@ package translate
 
 import (
 	"cmp"
+	"math"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -37,6 +38,8 @@ var listLimits = map[protoreflect.FullName]int{
 // counter counts the values of one request.
 type counter struct {
 	values int
+	// patterns estimates the memory of the compiled patterns, in values.
+	patterns float64
 	// lengths covers the whole request, because protobuf merges the lists of a message that occurs several times.
 	lengths map[protoreflect.FieldDescriptor]int
 }
@@ -59,6 +62,22 @@ func (c *counter) add(field protoreflect.FieldDescriptor, weight int) *errcode.E
 	return nil
 }
 
+func isPattern(field protoreflect.FieldDescriptor) bool {
+	return field.FullName() == "godwit.v1.SyncFilter.include" || field.FullName() == "godwit.v1.SyncFilter.exclude"
+}
+
+// addPattern accounts for a pattern, which takes about one value for each byte of each {a,b} alternative once it is
+// compiled. There are most alternatives if the commas are spread evenly over the braces.
+func (c *counter) addPattern(text string) {
+	const overhead = 5
+	braces, commas := float64(strings.Count(text, "{")), float64(strings.Count(text, ","))
+	c.patterns += float64(overhead+len(text)) * math.Pow(1+commas/max(braces, 1), braces)
+}
+
+// weight returns the request's share of [MaxValues]. Patterns can make it wait for other requests, but have limits of
+// their own.
+func (c *counter) weight() int { return int(min(float64(c.values)+c.patterns, MaxValues)) }
+
 func checkValueSize(value []byte) *errcode.Error {
 	if len(value) > maxValueSize {
 		return errcode.Errorf(errcode.TooLarge, "value exceeds %d bytes", maxValueSize)
@@ -66,12 +85,12 @@ func checkValueSize(value []byte) *errcode.Error {
 	return nil
 }
 
-// CountProto returns the number of values in a binary request of type md, without decoding it. It stops with an error
+// CountProto returns the weight of a binary request of type md in values, without decoding it. It stops with an error
 // at the first limit that is exceeded.
 func CountProto(data []byte, md protoreflect.MessageDescriptor) (int, *errcode.Error) {
 	var c counter
 	e := c.addMessage(data, md)
-	return c.values, e
+	return c.weight(), e
 }
 
 func (c *counter) addMessage(data []byte, md protoreflect.MessageDescriptor) *errcode.Error {
@@ -106,6 +125,8 @@ func (c *counter) addField(field protoreflect.FieldDescriptor, content []byte) *
 		return cmp.Or(c.add(field, objectWeight), c.addMessage(content, field.Message()))
 	case field.IsPacked():
 		return c.add(field, max(len(content), 1)) // a number has at least one byte
+	case isPattern(field) && len(content) <= maxValueSize:
+		c.addPattern(string(content))
 	}
 	return cmp.Or(c.add(field, 1), checkValueSize(content))
 }

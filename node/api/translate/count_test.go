@@ -102,6 +102,22 @@ func TestRequestsWithTheMostValidValuesAreAccepted(t *testing.T) {
 	}
 }
 
+func TestPatternsWeighAsMuchAsTheirExpansion(t *testing.T) {
+	for pattern, want := range map[string]struct{ least, most int }{
+		"*.jpg":                        {1, 100},
+		"{2025,2026}/**.{jpg,png,gif}": {1, 1000},
+		strings.Repeat("{a,b}", 16):    {MaxValues, MaxValues},
+		strings.Repeat("{a,b}", 2000):  {MaxValues, MaxValues},
+	} {
+		m := &pb.PlanRemovalRequest{Filter: &pb.SyncFilter{Include: []string{pattern}}}
+		binary, e1 := CountProto(marshal(t, m), m.ProtoReflect().Descriptor())
+		text, e2 := CountJSON([]byte(`{"filter":{"include":["`+pattern+`"]}}`), m.ProtoReflect().Descriptor())
+		if e1 != nil || e2 != nil || text != binary || binary < want.least || binary > want.most {
+			t.Errorf("%.40s weighs %d (%v) in protobuf and %d (%v) in JSON, want %+v", pattern, binary, e1, text, e2, want)
+		}
+	}
+}
+
 // The scanner must know every type, or it would accept any value for it. Recursive types would let it nest without a limit.
 func TestRequestsUseOnlyKnownTypes(t *testing.T) {
 	var check func(md protoreflect.MessageDescriptor, depth int)

@@ -94,7 +94,7 @@ func scanJSON(data []byte, md protoreflect.MessageDescriptor, options ...jsontex
 	if _, err := s.dec.ReadToken(); !errors.Is(err, io.EOF) {
 		return 0, errcode.Errorf(errcode.JSON, "unexpected data after the JSON object")
 	}
-	return s.values, nil
+	return s.weight(), nil
 }
 
 // jsonScanner follows a document through the fields of a message. It stops at the first error, so the decoder's
@@ -199,7 +199,9 @@ func (s *jsonScanner) value(field, typ protoreflect.FieldDescriptor) *errcode.Er
 	case e != nil:
 		return e
 	case typ.Kind() == protoreflect.StringKind && value.Kind() == '"':
-		return nil
+		if isPattern(field) {
+			s.addPattern(unquote(value))
+		}
 	case typ.Enum() != nil && typ.Enum().Values().ByName(protoreflect.Name(unquote(value))) == nil: // protojson accepts any number
 		return errcode.Errorf(errcode.Enum, "must be one of %s", enumNames(typ.Enum()))
 	case isScalar && protojson.Unmarshal(value, scalar.message.ProtoReflect().New().Interface()) != nil:
