@@ -45,6 +45,8 @@ var limits = map[string]string{
 	"size of patterns after expanding `{a,b}`":           "syncs/filter.maxExpanded",
 	"pages per folder listing on a web or WebDAV server": "storage/backend/web.maxPages",
 
+	"consecutive pages without a new entry in a listing of a bucket or repository": "storage/backend/walk.maxStalePages",
+
 	"transfer groups per namespace":         "actors/internal/requests/groups.maxGroups",
 	"transfers per completion group":        "transfer/completion.MaxMembers",
 	"webhook delivery attempts":             "transfer/task.planAttempts",

@@ -16,6 +16,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
+	"godwit/transfer/errcode"
 )
 
 // maxErrorBody is the maximum number of bytes read from an error response.
@@ -214,6 +215,9 @@ func isAbsent(err error) bool {
 
 // readError is like [backend.ReadError], but says "container" instead of "bucket".
 func readError(err error) error {
+	if errcode.Has(err, errcode.ListFailed) {
+		return err
+	}
 	e := backend.ReadError(err)
 	if errors.Is(err, backend.ErrNoBucket) {
 		e.Message = "container does not exist in this storage account"

@@ -13,6 +13,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
+	"godwit/storage/backend/walk"
 	"godwit/transfer/content"
 )
 
@@ -93,10 +94,12 @@ type entry struct {
 	folder bool
 }
 
+func (e entry) name() string { return e.Name }
+
 // entries yields a listing, fetching up to limit entries per request. It ignores q.After, because older versions of the
 // API have no StartFrom option.
 func (c *client) entries(ctx context.Context, q objstore.KeyQuery, limit int32) iter.Seq2[entry, error] {
-	return pages(ctx, q.Bucket+"/"+q.Prefix, q, func(ctx context.Context, marker *string) ([]entry, *string, error) {
+	return pages(ctx, q.Bucket+"/"+q.Prefix, q, entry.name, func(ctx context.Context, marker *string) ([]entry, *string, error) {
 		api := c.service.NewContainerClient(q.Bucket)
 		opts := container.ListBlobsFlatOptions{
 			Include:    container.ListBlobsInclude{Metadata: true, Copy: true},
@@ -139,13 +142,18 @@ func entriesOf(blobs []*container.BlobItem, prefixes []*container.BlobPrefix) (e
 // pages yields the items from every page of a listing. Any page may be empty; only an empty marker ends the listing.
 // Only the timeout and retry settings of q are used.
 func pages[T any](
-	ctx context.Context, name string, q objstore.KeyQuery,
+	ctx context.Context, name string, q objstore.KeyQuery, nameOf func(T) string,
 	get func(ctx context.Context, marker *string) (items []T, next *string, err error),
 ) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var none T
 		var marker *string
+		var progress walk.Progress
 		for {
+			if e := progress.Page(); e != nil {
+				yield(none, e)
+				return
+			}
 			var items []T
 			var next *string
 			err := q.RequestPage(ctx, marker != nil, func() error {
@@ -163,6 +171,10 @@ func pages[T any](
 				return
 			}
 			for _, item := range items {
+				if e := progress.Entry(nameOf(item)); e != nil {
+					yield(none, e)
+					return
+				}
 				if !yield(item, nil) {
 					return
 				}
@@ -186,7 +198,8 @@ func (b *Backend) ListBuckets(ctx context.Context, at backend.Location) (contain
 		page, err := c.service.NewListContainersPager(&service.ListContainersOptions{Marker: marker}).NextPage(ctx)
 		return page.ContainerItems, page.NextMarker, err
 	}
-	for item, err := range pages(ctx, "the containers", objstore.KeyQuery{}, get) {
+	nameOf := func(item *service.ContainerItem) string { return value(item.Name) }
+	for item, err := range pages(ctx, "the containers", objstore.KeyQuery{}, nameOf, get) {
 		if err != nil {
 			return nil, err
 		}

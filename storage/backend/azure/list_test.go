@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -69,5 +71,22 @@ func TestNamesInUTF16Order(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("pages of %d: got %q", size, got)
 		}
+	}
+}
+
+func TestListingThatRepeatsItself(t *testing.T) {
+	var pages atomic.Int64
+	s := behind(t, func(w http.ResponseWriter, r *http.Request) {
+		next := strconv.FormatInt(pages.Add(1), 10)
+		if pages.Load() > 100 {
+			next = ""
+		}
+		if r.FormValue("comp") == "list" {
+			blobs := strings.Repeat("<Blob><Name>a</Name></Blob>", 500)
+			fmt.Fprintf(w, "<EnumerationResults><Blobs>%s</Blobs><NextMarker>%s</NextMarker></EnumerationResults>", blobs, next)
+		}
+	})
+	if got := backendtest.Paths(s.b.List(t.Context(), s.at(""), backend.ListOptions{})); !slices.Equal(got, []string{"!list.failed"}) {
+		t.Errorf("got %q, want list.failed", got)
 	}
 }

@@ -216,6 +216,7 @@ const maxLine = 16 << 10
 func readLines(r io.Reader, parse lineParser, add func(backend.Info) error) (lines int, err error) {
 	in := bufio.NewReaderSize(r, maxLine)
 	now := time.Now().UTC()
+	var progress walk.Progress
 	for {
 		raw, err := in.ReadSlice('\n')
 		switch {
@@ -229,6 +230,9 @@ func readLines(r io.Reader, parse lineParser, add func(backend.Info) error) (lin
 			return lines, err
 		}
 		line := strings.TrimSuffix(string(raw[:len(raw)-1]), "\r")
+		if e := progress.Entry(line); e != nil {
+			return lines, e
+		}
 		if line == "" || totalLine().MatchString(line) {
 			continue
 		}

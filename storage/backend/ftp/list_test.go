@@ -27,14 +27,18 @@ func TestListingsNeedTheirFinalReply(t *testing.T) {
 		send func(argument string) (content, reply string)
 		want string
 	}{
-		"confirmed with 250": {always(line, "250 done"), "a"},
-		"no reply":           {always(line, ""), "!net.reset"},
-		"aborted":            {always(line, "426 aborted"), "!http.unavailable"},
-		"half a line":        {always(line+line[:34], "226 done"), "!net.reset"},
-		"unknown line":       {always(line+"what\r\n", "226 done"), "!list.failed"},
-		"unreadable folder":  {always("", "226 Transfer done (but failed to open directory)."), "!list.failed"},
-		"path as name":       {always("-rw-r--r-- 1 0 0 5 Nov 14  2023 ../a\r\n", "226 done"), "../a!list.name"},
-		"total":              {always("total 12\r\n"+line, "226 done"), "a"},
+		"confirmed with 250":  {always(line, "250 done"), "a"},
+		"no reply":            {always(line, ""), "!net.reset"},
+		"aborted":             {always(line, "426 aborted"), "!http.unavailable"},
+		"half a line":         {always(line+line[:34], "226 done"), "!net.reset"},
+		"unknown line":        {always(line+"what\r\n", "226 done"), "!list.failed"},
+		"unreadable folder":   {always("", "226 Transfer done (but failed to open directory)."), "!list.failed"},
+		"path as name":        {always("-rw-r--r-- 1 0 0 5 Nov 14  2023 ../a\r\n", "226 done"), "../a!list.name"},
+		"total":               {always("total 12\r\n"+line, "226 done"), "a"},
+		"duplicates":          {always(strings.Repeat(line, 100), "226 done"), "a"},
+		"repeated entry":      {always(strings.Repeat(line, 11_000), "226 done"), "!list.failed"},
+		"repeated dot":        {always(strings.Repeat("drwxr-xr-x 1 0 0 5 Nov 14  2023 .\r\n", 11_000), "226 done"), "!list.failed"},
+		"repeated empty line": {always(strings.Repeat("\r\n", 11_000), "226 done"), "!list.failed"},
 		"total for the option": {func(argument string) (string, string) {
 			return "total 0\r\n" + map[string]string{"": line}[argument], "226 done"
 		}, "a"},

@@ -13,6 +13,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
+	"godwit/storage/backend/walk"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -34,6 +35,7 @@ func (r *listResponse) valid() bool {
 func (c *client) pages(ctx context.Context, r *request, q objstore.KeyQuery) iter.Seq2[*listResponse, error] {
 	return func(yield func(*listResponse, error) bool) {
 		r.query.Set("prettyPrint", "false")
+		var progress walk.Progress
 		for {
 			var p listResponse
 			err := q.RequestPage(ctx, r.query.Has("pageToken"), func() error {
@@ -43,12 +45,30 @@ func (c *client) pages(ctx context.Context, r *request, q objstore.KeyQuery) ite
 			if err == nil && p.NextPageToken != "" && p.NextPageToken == r.query.Get("pageToken") {
 				err = errcode.Errorf(errcode.ListFailed, "server returned the same listing page twice")
 			}
+			if err == nil {
+				err = p.checkProgress(&progress)
+			}
 			if !yield(&p, err) || err != nil || p.NextPageToken == "" {
 				return
 			}
 			r.query.Set("pageToken", p.NextPageToken)
 		}
 	}
+}
+
+// checkProgress records the page, and fails if the listing repeats itself.
+func (r *listResponse) checkProgress(progress *walk.Progress) error {
+	e := progress.Page()
+	for _, o := range r.Items {
+		e = cmp.Or(e, progress.Entry(o.Name))
+	}
+	for _, prefix := range r.Prefixes {
+		e = cmp.Or(e, progress.Entry(prefix))
+	}
+	if e != nil {
+		return e
+	}
+	return nil
 }
 
 // keys merges the page's objects and prefixes into one sorted list.

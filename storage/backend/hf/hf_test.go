@@ -2,11 +2,13 @@ package hf_test
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -301,5 +303,23 @@ func TestMirrorRedirects(t *testing.T) {
 	hub.Set(hftest.Faults{Private: true, Before: noToken})
 	if _, err := c.Stat(t.Context(), at(model+"/weights")); err == nil || !strings.Contains(err.Error(), "redirects to "+hub.URL) {
 		t.Errorf("for a private repository: %v", err)
+	}
+}
+
+func TestListingThatRepeatsItself(t *testing.T) {
+	const entry = `{"type":"file","path":"a","size":1}`
+	var pages atomic.Int64
+	_, c := start(t, "", hftest.Faults{Before: func(w http.ResponseWriter, r *http.Request) bool {
+		if !strings.Contains(r.URL.Path, "/tree/") {
+			return false
+		}
+		if n := pages.Add(1); n < 100 {
+			w.Header().Set("Link", fmt.Sprintf(`<?cursor=%d>; rel="next"`, n))
+		}
+		_, _ = io.WriteString(w, "["+strings.Repeat(entry+",", 500)+entry+"]")
+		return true
+	}})
+	if got := backendtest.Paths(c.List(t.Context(), at(model+"/"), backend.ListOptions{})); !slices.Equal(got, []string{"!list.failed"}) {
+		t.Errorf("got %q, want list.failed", got)
 	}
 }

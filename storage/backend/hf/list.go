@@ -132,11 +132,15 @@ func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.Re
 	if recursive {
 		query = "recursive=true"
 	}
+	var progress walk.Progress
 	for seen := map[string]bool{}; query != ""; {
 		if seen[query] {
 			return errcode.Errorf(errcode.ListFailed, "hub returned the same listing page twice")
 		}
 		seen[query] = true
+		if e := progress.Page(); e != nil {
+			return e
+		}
 		var page []treeEntry
 		header, e := c.call(ctx, at, dir, route+"?"+query, &page)
 		if e != nil {
@@ -146,6 +150,9 @@ func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.Re
 			return c.notHub("response is not a valid listing")
 		}
 		for i := range page {
+			if e := progress.Entry(page[i].Path); e != nil {
+				return e
+			}
 			if info, e := page[i].info(prefix); e != nil || !each(info) {
 				return e
 			}

@@ -17,15 +17,13 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend/objstore"
+	"godwit/storage/backend/walk"
 )
 
 const (
 	opList = "list"
 	// maxListing is the maximum size of a listing page in bytes. Some servers ignore max-keys.
 	maxListing = 64 << 20
-	// maxEmptyPages is the maximum number of consecutive empty pages. S3 returns empty pages for key ranges in which
-	// many objects were deleted.
-	maxEmptyPages = 10_000
 	// listTimeout is the default timeout for a listing page. A server backed by hard disks can take minutes for a large
 	// folder.
 	listTimeout = 5 * time.Minute
@@ -61,7 +59,11 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 	}
 	query := q.values()
 	seen := map[uint64]bool{}
-	for empty := 0; empty < maxEmptyPages; empty++ {
+	var progress walk.Progress
+	for {
+		if e := progress.Page(); e != nil {
+			return q.bad(e)
+		}
 		var page keyPage
 		begun := len(seen) > 0
 		err := objstore.KeyQuery(q).RequestPage(ctx, begun, func() (err error) {
@@ -84,7 +86,9 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 		last := ""
 		for _, key := range page.keys {
 			last = key.Name
-			empty = -1
+			if e := progress.Entry(key.Name); e != nil {
+				return q.bad(e)
+			}
 			if q.Ahead && !begun {
 				continue // skip the first page; see keyQuery.values
 			}
@@ -102,7 +106,6 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 		seen[position] = true
 		page.advance(query, last)
 	}
-	return q.bad(fmt.Errorf("%d consecutive pages are empty", maxEmptyPages))
 }
 
 // keyPage fetches one page of a listing, without decoding its keys.

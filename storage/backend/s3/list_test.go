@@ -2,11 +2,13 @@ package s3_test
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"godwit/storage/backend"
@@ -59,5 +61,22 @@ func TestListingsOfOddServers(t *testing.T) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+func TestListingThatRepeatsItself(t *testing.T) {
+	var pages atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		next := fmt.Sprintf("<NextContinuationToken>%d</NextContinuationToken>", pages.Add(1))
+		if pages.Load() > 100 {
+			next = ""
+		}
+		_, _ = io.WriteString(w, page(next, slices.Repeat([]string{"a"}, 500)...))
+	}))
+	t.Cleanup(server.Close)
+	p := placeAt(t, server.URL)
+	got := backendtest.Paths(p.Backend.(backend.Lister).List(t.Context(), p.Root, backend.ListOptions{}))
+	if !slices.Equal(got, []string{"!list.failed"}) {
+		t.Errorf("got %q, want list.failed", got)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
+	"godwit/storage/backend/walk"
 )
 
 var _ backend.PendingLister = (*Backend)(nil)
@@ -45,7 +46,11 @@ func (s *Backend) ListPending(ctx context.Context, place string, visit func(back
 	if err != nil {
 		return err
 	}
+	var progress walk.Progress
 	for keyMarker, idMarker := "", ""; ; {
+		if e := progress.Page(); e != nil {
+			return e
+		}
 		var page minio.ListMultipartUploadsResult
 		err := s.retryRead(ctx, op, place, func(ctx context.Context, _ *exchange) (err error) {
 			page, err = s.core.ListMultipartUploads(ctx, bucket, prefix, keyMarker, idMarker, "", maxPage)
@@ -55,6 +60,9 @@ func (s *Backend) ListPending(ctx context.Context, place string, visit func(back
 			return err
 		}
 		for _, u := range page.Uploads {
+			if e := progress.Entry(u.Key + "/" + u.UploadID); e != nil {
+				return e
+			}
 			if !strings.HasPrefix(u.Key, prefix) {
 				continue
 			}

@@ -75,6 +75,8 @@ func TestEndsOfListings(t *testing.T) {
 		"no names at the end":       {responses{sftptest.OK, sftptest.Blank}, 2, ""},
 		"no names before the files": {responses{sftptest.Blank, sftptest.OK}, 2, ""},
 		"no names at all":           {responses{sftptest.Blank}, 0, ""},
+		"same names twice":          {responses{sftptest.Repeated, sftptest.Repeated, sftptest.EOF}, 100, ""},
+		"same names for ever":       {responses{sftptest.Repeated}, 0, errcode.ListFailed},
 		"no such file":              {responses{sftptest.NoSuchFile}, 0, errcode.SourceMissing}, // a broken link may cause it
 		"a failure":                 {responses{sftptest.Failure}, 0, errcode.ListFailed},
 		"a failure after files":     {responses{sftptest.OK, sftptest.Failure}, 0, errcode.ListFailed},

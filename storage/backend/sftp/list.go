@@ -121,6 +121,7 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 		request()
 	}
 	blanks := 0
+	var progress walk.Progress
 	for responses, empty := 1, 0; empty < maxEmptyResponses; responses++ {
 		in, err := r.wait(pending[0], packetName)
 		pending = pending[1:]
@@ -150,6 +151,9 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 		}
 		empty++
 		for _, entry := range entries {
+			if e := progress.Entry(entry.name); e != nil {
+				return e
+			}
 			if err := add(entry); err != nil {
 				return err
 			}

@@ -61,7 +61,14 @@ func ListError(err error) *errcode.Error {
 	return e
 }
 
-func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, anyTitle bool, add func(backend.Info) error) error {
+func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, anyTitle bool, each func(backend.Info) error) error {
+	var progress walk.Progress
+	add := func(entry backend.Info) error {
+		if e := progress.Entry(entry.Path); e != nil {
+			return e
+		}
+		return each(entry)
+	}
 	ambiguous := &ambiguousEntries{add: add}
 	err := c.ReadPages(ctx, req, func(page ListResponse) (string, error) {
 		// Accept a redirect only if the new path ends with the requested folder's path, as it would on a mirror. Any

@@ -173,3 +173,17 @@ func TestIndexWithoutClosingTags(t *testing.T) {
 		})
 	}
 }
+
+func TestIndexThatRepeatsItself(t *testing.T) {
+	for copies, want := range map[int]string{3: "a.txt b.txt", 6000: "!list.failed"} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, "<html><title>Index of /</title><pre>%s</pre></html>", strings.Repeat(`<a href="a.txt">a.txt</a> <a href="b.txt">b.txt</a>`+"\n", copies))
+		}))
+		t.Cleanup(server.Close)
+		p := placeAt(t, server.Listener.Addr().String(), "")
+		listing := p.Backend.(backend.Lister).List(t.Context(), p.Root, backend.ListOptions{})
+		if got := strings.Join(backendtest.Paths(listing), " "); got != want {
+			t.Errorf("%d copies of a link: got %q, want %q", copies, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package webdav_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -76,5 +77,16 @@ func TestEntryRemovedDuringTheListing(t *testing.T) {
 	})
 	if got != "a" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestListingThatRepeatsItself(t *testing.T) {
+	for copies, want := range map[int]string{3: "a", 11_000: "!list.failed"} {
+		addr := serve(t, t.TempDir(), func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+			writeListing(w, http.StatusOK, slices.Repeat([]string{"a"}, copies)...)
+		})
+		if got := backendtest.Paths(newClient(t).List(t.Context(), root(addr), backend.ListOptions{})); !slices.Equal(got, []string{want}) {
+			t.Errorf("%d copies of an entry: got %q, want %q", copies, got, want)
+		}
 	}
 }

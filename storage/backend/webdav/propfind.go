@@ -46,6 +46,7 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 	req.Headers = append(slices.DeleteFunc(slices.Clone(at.Headers), func(h place.Header) bool {
 		return slices.ContainsFunc(own, func(o place.Header) bool { return strings.EqualFold(o.Name, h.Name) })
 	}), own...)
+	var progress walk.Progress
 	err := c.web.ReadPages(ctx, req, func(page web.ListResponse) (string, error) {
 		if page.Redacted.StatusCode != http.StatusMultiStatus {
 			return "", notWebDAV(page.Redacted.StatusCode)
@@ -56,7 +57,13 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 				backend.ReportDotFiles(ctx)
 			}
 			described = true
-			return each(page.Folder.Path, r)
+			isEntry, err := each(page.Folder.Path, r)
+			if isEntry && err == nil {
+				if e := progress.Entry(r.href()); e != nil {
+					return false, e
+				}
+			}
+			return isEntry, err
 		})
 		if err == nil && !described && page.Number == 1 {
 			err = unreadable(io.EOF)

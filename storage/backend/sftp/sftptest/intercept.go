@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
@@ -39,6 +40,8 @@ const (
 	NoSuchPath  Status = 10
 	// Blank is a pseudo-status that makes the server send an empty response to a read or readdir request.
 	Blank Status = 1000
+	// Repeated is a pseudo-status that makes the server answer a readdir request with the same 100 names every time.
+	Repeated Status = 1001
 )
 
 // An Interceptor handles a request, and may call serve to execute it. If it calls serve and returns
@@ -153,6 +156,16 @@ func (status Status) response(r Request, id []byte) []byte {
 	if status == Blank {
 		kind := map[string]byte{"read": typeData, "readdir": typeName}[r.Type]
 		return slices.Concat([]byte{kind}, id, make([]byte, 4))
+	}
+	if status == Repeated {
+		packet := binary.BigEndian.AppendUint32(slices.Concat([]byte{typeName}, id), 100)
+		for i := range 100 {
+			packet = append(packet, ssh.Marshal(struct {
+				Name, Long string
+				Attributes uint32
+			}{Name: strconv.Itoa(i), Long: "-rw-r--r-- 1 0 0"})...)
+		}
+		return packet
 	}
 	code := binary.BigEndian.AppendUint32(nil, uint32(status))
 	return slices.Concat([]byte{typeStatus}, id, code, make([]byte, 8)) // no message, no language
