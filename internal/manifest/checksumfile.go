@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"bytes"
 	"fmt"
 	"net/url"
 	"path"
@@ -19,6 +20,8 @@ type ChecksumFile struct {
 	// byEnd indexes lines whose base name occurs many times by each longer suffix of their path, such as "b/x" and
 	// "a/b/x". Without it, Find would scan all lines for each download when every folder has a file with the same name.
 	byEnd map[string][]checksumLine
+	// paths holds the different paths while they are being counted, and is nil otherwise.
+	paths map[string]bool
 }
 
 // commonName is the number of lines with the same base name at which [ChecksumFile] starts indexing them by longer path
@@ -45,16 +48,24 @@ const maxUnpackedChecksums = 256 << 20
 
 // ParseChecksumFile parses a checksum file, which may be compressed with gzip. It accepts the output of sha256sum and
 // similar programs, the BSD, OpenSSL and Get-FileHash formats, and Gentoo's DIGESTS and Manifest files. Lines without a
-// supported checksum, such as signature lines, are skipped.
-func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
-	text, err := decode(saved, Options{MaxBytes: maxUnpackedChecksums})
+// supported checksum, such as signature lines, are skipped. If check is not nil, it is called after each line with the
+// number of different paths so far, and can stop the parser by returning an error.
+func ParseChecksumFile(saved []byte, check func(paths int) error) (ChecksumFile, error) {
+	text, err := decode(saved, maxUnpackedChecksums)
 	if err != nil {
 		return ChecksumFile{}, err
 	}
 	file := ChecksumFile{byName: map[string][]checksumLine{}, byEnd: map[string][]checksumLine{}}
+	if check != nil {
+		file.paths = map[string]bool{}
+	}
+	if powerShellItem().Match(text) { // avoids copying a long file
+		text = powerShellItem().ReplaceAll(text, []byte("$1 $2 "))
+	}
 	section := ""
-	for line := range strings.Lines(powerShellItem().ReplaceAllString(string(text), "$1 $2 ")) {
-		switch line = strings.TrimFunc(line, isBlank); {
+	for raw := range bytes.Lines(text) {
+		switch line := strings.TrimFunc(string(raw), isBlank); {
+		case line == "":
 		case strings.HasPrefix(line, "#"):
 			if strings.HasSuffix(line, " HASH") { // BLAKE2B and SHA512 have the same length
 				section, _ = cutAlgorithm(splitWords(line))
@@ -71,7 +82,13 @@ func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 				file.add(sum, name)
 			}
 		}
+		if check != nil {
+			if err := check(len(file.paths)); err != nil {
+				return ChecksumFile{}, err
+			}
+		}
 	}
+	file.paths = nil
 	for _, lines := range file.byName {
 		if len(lines) >= commonName {
 			file.addEnds(lines)
@@ -151,6 +168,9 @@ func (f ChecksumFile) add(sum content.Checksum, name string) {
 	if name != "" && name != "-" { // "-" is standard input
 		name = path.Clean(name)
 		key = path.Base(name)
+		if f.paths != nil {
+			f.paths[name] = true
+		}
 	}
 	f.byName[key] = append(f.byName[key], checksumLine{sum, name})
 }

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -27,7 +28,7 @@ func TestChecksumFile(t *testing.T) {
 		"invalid": {"SHA256HEX  a/x.iso\n" + other + "  b/x.iso"},
 	} {
 		for _, text := range files {
-			file, err := ParseChecksumFile([]byte(expand(text)))
+			file, err := ParseChecksumFile([]byte(expand(text)), nil)
 			sums, invalid := file.Find("http://h/images/net/x.iso?sig=1", "file:///d/other.iso")
 			got := sums.Strongest().String()
 			if invalid != nil {
@@ -48,7 +49,7 @@ func TestCommonNameIsNotComparedWithEachLine(t *testing.T) {
 	for n := range folders {
 		text += fmt.Sprintf("%s  ./%d/raw/x\n", digits(n), n)
 	}
-	file, err := ParseChecksumFile([]byte(text))
+	file, err := ParseChecksumFile([]byte(text), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,7 @@ func TestCommonNameIsNotComparedWithEachLine(t *testing.T) {
 
 func TestTruncatedTableOfPowerShell(t *testing.T) {
 	for _, row := range []string{`SHA256 SHA256HEX C:\Users\a...`, `SHA512 SHA256HEX… C:\x.iso`} {
-		if _, err := ParseChecksumFile([]byte(expand(row))); err == nil || !strings.Contains(err.Error(), "truncated") {
+		if _, err := ParseChecksumFile([]byte(expand(row)), nil); err == nil || !strings.Contains(err.Error(), "truncated") {
 			t.Errorf(`ParseChecksumFile(%q): error %v, want one that says "truncated"`, row, err)
 		}
 	}
@@ -77,7 +78,7 @@ func TestTruncatedTableOfPowerShell(t *testing.T) {
 func FuzzParseChecksumFile(f *testing.F) {
 	f.Add(expand("# MD5 HASH\nMD5HEX  a/x\nSHA256 (x) = SHA256HEX\n"))
 	f.Fuzz(func(t *testing.T, text string) {
-		file, _ := ParseChecksumFile([]byte(text))
+		file, _ := ParseChecksumFile([]byte(text), nil)
 		sums, _ := file.Find("http://h/a/x", "file:///x")
 		for _, sum := range sums {
 			if algorithmsBySize[len(sum.Digits)/2] != sum.Algorithm {
@@ -86,4 +87,22 @@ func FuzzParseChecksumFile(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestChecksumFileStopsAtTooManyPaths(t *testing.T) {
+	tooMany := errors.New("too many")
+	check := func(paths int) error {
+		if paths > 2 {
+			return tooMany
+		}
+		return nil
+	}
+	for text, want := range map[string]error{
+		"MD5HEX  a\nSHA256HEX  a\n# note\nMD5HEX  b\nMD5HEX  ./b\n":   nil,
+		"MD5HEX  1/a\nMD5HEX  2/a\nMD5HEX  3/a\nMD5 MD5HEX... unread": tooMany,
+	} {
+		if _, err := ParseChecksumFile([]byte(expand(text)), check); !errors.Is(err, want) {
+			t.Errorf("%q: got %v, want %v", text, err, want)
+		}
+	}
 }

@@ -3,41 +3,26 @@ package manifest
 import (
 	"bytes"
 	"encoding/json"
-	"encoding/xml"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// unmarshalXML reads a document that has already been converted to UTF-8, whatever encoding it
-// declares.
-func unmarshalXML(text []byte, into any) error {
-	d := xml.NewDecoder(bytes.NewReader(text))
-	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
-	return d.Decode(into)
-}
-
-// prefetchList is the XML document that a Windows ContentPrefetcher fetches from its IndirectContentUri. The schema
-// capitalizes the name of the root element, but the documented example does not.
-type prefetchList struct {
-	XMLName xml.Name
-	URIs    []string `xml:"uri"`
-}
-
+// looksLikePrefetchList reports whether text is the XML document that a Windows ContentPrefetcher fetches from its
+// IndirectContentUri. The schema capitalizes the name of the root element, but the documented example does not.
 func looksLikePrefetchList(text []byte) bool {
 	head := text[:min(len(text), 4096)]
 	return bytes.HasPrefix(bytes.TrimSpace(head), []byte("<")) && bytes.Contains(bytes.ToLower(head), []byte("<prefetchuris"))
 }
 
 func (b *builder) parsePrefetchList(text []byte) error {
-	var list prefetchList
-	if err := unmarshalXML(text, &list); err != nil {
+	uris, err := xmlEntries[string](text, "uri")
+	if err != nil {
 		return fmt.Errorf("cannot parse XML: %w", err)
 	}
-	for i, uri := range list.URIs {
+	for i, uri := range uris {
 		uri = strings.TrimSpace(uri)
 		if !isWeb(uri) {
 			return fmt.Errorf("uri %d is not an http or https URL", i+1)
@@ -99,7 +84,7 @@ func (b *builder) parseJSON(whole []byte) error {
 		var invalid error
 		switch {
 		case damaged && isBlankOrComment(entry):
-		case bytes.Contains(entry, []byte(overlongValue)):
+		case len(list) > 1 && len(entry) > maxEntry: // a single document may hold the whole list
 			invalid = errOverlong("an entry")
 		case damaged && !json.Valid(entry):
 			invalid = errors.New("invalid JSON")

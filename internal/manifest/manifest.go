@@ -3,14 +3,12 @@
 package manifest
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 
-	"godwit/internal/textfile"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -56,7 +54,7 @@ type InvalidLine struct {
 type Options struct {
 	// Base is the URL against which relative URLs are resolved. It may be empty.
 	Base string
-	// MaxBytes limits the size of the text that [Read] accepts, and of a list after decompression.
+	// MaxBytes limits the size of a list after decompression.
 	MaxBytes int64
 	// URLColumn is the case-insensitive name of the only column or JSON member to download from. If it is "", the
 	// column is inferred from names and values.
@@ -80,7 +78,7 @@ type Options struct {
 // Errors identify the line and field but contain no values other than checksums. A checksum error is an
 // [errcode.Error].
 func Parse(saved []byte, o Options) (List, error) {
-	text, err := decode(saved, o)
+	text, err := decode(saved, o.MaxBytes)
 	if err != nil {
 		return List{}, err
 	}
@@ -115,18 +113,6 @@ func Parse(saved []byte, o Options) (List, error) {
 		}
 	}
 	return b.List, nil
-}
-
-func isCompressed(saved []byte) bool { return bytes.HasPrefix(saved, []byte("\x1f\x8b")) }
-
-// decode decompresses a list if necessary and converts it to UTF-8.
-func decode(saved []byte, o Options) (_ []byte, err error) {
-	if isCompressed(saved) {
-		if saved, err = Read(bytes.NewReader(saved), 0, o, func() error { return nil }); err != nil {
-			return nil, err
-		}
-	}
-	return textfile.Decode(saved)
 }
 
 // builder collects the entries and warnings of a list.

@@ -129,7 +129,7 @@ func FuzzParse(f *testing.F) {
 				t.Fatalf("with a base, %q has the entry %+v, want a URL and a line number", text, e)
 			}
 		}
-		read, err := Read(strings.NewReader(text), 0, Options{MaxBytes: 1 << 20}, noCheck)
+		read, err := Read(strings.NewReader(text), 0, 1<<20, nil)
 		if utf8.ValidString(text) && !strings.Contains(text, "\x00") && (err != nil || string(read) != text) {
 			t.Fatalf("%q is read as %q, %v", text, read, err)
 		}

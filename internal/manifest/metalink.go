@@ -13,12 +13,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// metalink is a Metalink document of version 4 (RFC 5854) or 3.
-type metalink struct {
-	Files  []metalinkFile `xml:"file"`
-	Files3 []metalinkFile `xml:"files>file"`
-}
-
+// metalinkFile is a file in a Metalink document of version 4 (RFC 5854) or 3.
 type metalinkFile struct {
 	Name    string         `xml:"name,attr"`
 	Size    int64          `xml:"size"`
@@ -56,12 +51,12 @@ func LooksLikeMetalink(saved []byte) bool {
 }
 
 func (b *builder) parseMetalink(text []byte) error {
-	var doc metalink
-	if err := unmarshalXML(text, &doc); err != nil {
+	files, err := xmlEntries[metalinkFile](text, "file", "files>file")
+	if err != nil {
 		return fmt.Errorf("cannot parse Metalink: %w", err)
 	}
 	b.Metalink = true
-	for i, f := range slices.Concat(doc.Files, doc.Files3) {
+	for i, f := range files {
 		urls := f.bestURLs()
 		if len(urls) == 0 {
 			return fmt.Errorf("no HTTP or FTP URL for %q in the Metalink file", f.Name)

@@ -9,17 +9,18 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"godwit/internal/costtest"
 	"godwit/internal/speedtest"
+	"godwit/internal/textfile"
+	"godwit/transfer/errcode"
 )
-
-func noCheck() error { return nil }
 
 // inflate replaces the @ in a text with so many units that they exceed maxEntry.
 func inflate(text, unit string) string {
-	return strings.Replace(text, "@", strings.Repeat(unit, (maxEntry+4*headSize)/len(unit)), 1)
+	return strings.Replace(text, "@", strings.Repeat(unit, (maxEntry+1<<18)/len(unit)), 1)
 }
 
-func TestOverlongEntryIsNotKept(t *testing.T) {
+func TestOverlongEntryIsRejected(t *testing.T) {
 	speedtest.Slow(t)
 	const a, b = `{"url": "http://h/a"}`, `{"url": "http://h/b"}`
 	for text, unit := range map[string]string{
@@ -32,12 +33,7 @@ func TestOverlongEntryIsNotKept(t *testing.T) {
 		a + "\n" + `{"url": "http://h/c", "v": [@""]}` + "\n" + b:         `"word",`,
 		a + "\n" + `{"file": {"url": "http://h/c", "v": "@"}}` + "\n" + b: "x",
 	} {
-		saved := inflate(text, unit)
-		read, err := Read(strings.NewReader(saved), 0, Options{MaxBytes: 1 << 30}, noCheck)
-		if err != nil || len(read) > maxEntry+2*headSize {
-			t.Errorf("%q: %d of %d bytes are kept, and the error is %v", text, len(read), len(saved), err)
-		}
-		list, err := Parse(read, Options{SkipInvalid: true})
+		list, err := Parse([]byte(inflate(text, unit)), Options{SkipInvalid: true})
 		if got := summary(list.Entries); err != nil || got != "http://h/a, http://h/b" || len(list.Invalid) != 1 {
 			t.Fatalf("%q: got %.100s, %d invalid entries and %v", text, got, len(list.Invalid), err)
 		}
@@ -47,58 +43,86 @@ func TestOverlongEntryIsNotKept(t *testing.T) {
 	}
 }
 
-func TestOverlongXMLIsNotKept(t *testing.T) {
+func TestOverlongXMLIsRejected(t *testing.T) {
 	speedtest.Slow(t)
-	var packed bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&packed, gzip.BestSpeed)
-	_, err := io.WriteString(w, utf16(inflate("<prefetchUris><uri>http://h/@</uri><uri>http://h/b</uri></prefetchUris>", "x"), true))
-	if err := errors.Join(err, w.Close()); err != nil {
-		t.Fatal(err)
-	}
-	list, err := Parse(packed.Bytes(), Options{MaxBytes: 1 << 30})
-	if err != nil || len(list.Entries) != 2 || len(list.Entries[0].URL) > 2*maxXMLText || list.Entries[1].URL != "http://h/b" {
-		t.Errorf("got %.100v and %v, want a shortened and a whole URL", list.Entries, err)
-	}
-	saved := inflate(`<metalink><file name="a">@</file></metalink>`, "<url>http://h/a</url>")
-	if _, err := Read(strings.NewReader(saved), 0, Options{MaxBytes: 1 << 30}, noCheck); err == nil {
-		t.Error("a file with too many URLs is read")
+	for text, unit := range map[string]string{
+		"<prefetchUris><uri>http://h/@</uri><uri>http://h/b</uri></prefetchUris>": "x",
+		`<metalink><file name="a">@</file></metalink>`:                            "<url>http://h/" + strings.Repeat("a", 200) + "</url>",
+		"<metalink><!--@--></metalink>":                                           "x",
+	} {
+		if _, err := Parse([]byte(inflate(text, unit)), Options{}); !errcode.Has(err, errcode.URLTooLong) {
+			t.Errorf("%q: got %v, want %s", text, err, errcode.URLTooLong)
+		}
 	}
 }
 
-func TestLongListIsKeptWhole(t *testing.T) {
+func TestLongListIsAccepted(t *testing.T) {
 	speedtest.Slow(t)
-	note := strings.Repeat("x", 200)
+	note := strings.Repeat("x", 2000)
 	entry := `{"url": "http://h/a", "note": "` + note + `"}`
-	relative := `{"link": "a", "note": "` + note + `"},`
 	for text, unit := range map[string]string{
-		"@":                               "http://h/" + note + "\n",
-		"[@{}]":                           entry + ",",
-		`{"a": [1], "Files": [@{}]}`:      relative,
-		`{"data": [@{}]}`:                 relative,
-		`{"page": {"links": [@""]}}`:      `"http:\/\/h\/` + note + `",`,
-		`{"url": "a", "v": [[1,` + "\n@":  entry + "\n",
-		`[{"url": "a", "v": "cut` + "\n@": entry + "\n",
-		"<metalink>@</metalink>":          `<file name="a"><url>http://h/` + note + "</url></file>",
-		"<prefetchUris>@</prefetchUris>":  "<uri>http://h/" + note + "</uri>",
+		"@":                              "http://h/" + note + "\n",
+		"@ ":                             entry + "\n",
+		`[@"http://h/a"]`:                entry + ",",
+		`{"Files": [@"http://h/a"]}`:     entry + ",",
+		`{"data": [@{}]}`:                entry + ",",
+		`{"page": {"links": [@""]}}`:     `"http:\/\/h\/` + note + `",`,
+		"<metalink>@</metalink>":         `<file name="a"><url>http://h/` + note + "</url></file>",
+		"<prefetchUris>@</prefetchUris>": "<uri>http://h/" + note + "</uri>",
 	} {
-		saved := inflate(text, unit)
-		read, err := Read(strings.NewReader(saved), int64(len(saved)), Options{MaxBytes: 1 << 30, URLColumn: "data.link"}, noCheck)
-		if err != nil || string(read) != saved {
-			t.Errorf("%q: %d of %d bytes are kept, and the error is %v", text, len(read), len(saved), err)
+		list, err := Parse([]byte(inflate(text, unit)), Options{})
+		if err != nil || len(list.Entries) < maxEntry/len(unit) {
+			t.Errorf("%q: got %d entries and %v, want at least %d", text, len(list.Entries), err, maxEntry/len(unit))
 		}
 	}
-	read, err := Read(strings.NewReader(inflate(`{"shapes": [@0], "files": ["http://h/a"]}`, "1,")), 0, Options{MaxBytes: 1 << 30}, noCheck)
-	if err != nil {
-		t.Fatal(err)
+	checkList(t, inflate(`{"shapes": [@0], "files": ["http://h/a"]}`, "1,"), "http://h/a")
+}
+
+// endless repeats a text for ever.
+type endless struct {
+	text string
+	read int
+}
+
+func (e *endless) Read(p []byte) (int, error) {
+	n := copy(p, e.text[e.read%len(e.text):])
+	e.read += n
+	return n, nil
+}
+
+func TestReadStopsAtTheLimit(t *testing.T) {
+	const limit = 4 << 20
+	pack := func(text string) string {
+		var packed bytes.Buffer
+		w := gzip.NewWriter(&packed)
+		if _, err := io.WriteString(w, text); errors.Join(err, w.Close()) != nil {
+			t.Fatal("cannot compress the text")
+		}
+		return packed.String()
 	}
-	checkList(t, string(read), "http://h/a")
+	full := strings.Repeat("\n", limit)
+	for name, text := range map[string]string{"plain": full, "compressed": pack(full)} {
+		if got, err := Read(strings.NewReader(text), 0, limit, nil); err != nil || string(got) != full {
+			t.Errorf("%s: got %d bytes and %v, want all %d", name, len(got), err, limit)
+		}
+		in := &endless{text: text}
+		before := costtest.Allocated()
+		_, err := Read(in, 0, limit, nil)
+		costtest.Allocated().Since(before).Check(t, 1, costtest.Allocations{Count: 1000, Bytes: int64(len(text)) + 1<<19})
+		if !errors.Is(err, textfile.ErrTooLarge) {
+			t.Errorf("%s, endless: got %v, want ErrTooLarge", name, err)
+		}
+	}
+	if _, err := Read(&endless{text: pack("")}, 0, 1000, nil); !errors.Is(err, textfile.ErrTooLarge) {
+		t.Errorf("endless gzip without text: got %v, want ErrTooLarge", err)
+	}
 }
 
 func TestReadReturnsErrors(t *testing.T) {
 	broken := errors.New("broken")
-	for _, text := range []string{"", "http://h/a\n", `["http://h/a"`, "<metalink>"} {
+	for _, text := range []string{"", "http://h/a\n", "\x1f\x8b"} {
 		in := io.MultiReader(strings.NewReader(text), iotest.ErrReader(broken))
-		if _, err := Read(in, 0, Options{MaxBytes: 100}, noCheck); !errors.Is(err, broken) {
+		if _, err := Read(in, 0, 100, nil); !errors.Is(err, broken) {
 			t.Errorf("after %q: got %v, want the error of the input", text, err)
 		}
 	}

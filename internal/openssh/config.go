@@ -90,7 +90,7 @@ func (c *Config) read(file string, system bool) ([]line, error) {
 	if c.files > maxFiles {
 		return nil, fmt.Errorf("more than %d included files; %s may include itself", maxFiles, file)
 	}
-	text, err := os.ReadFile(file)
+	text, err := textfile.ReadFile(file)
 	if err != nil && system {
 		return nil, nil
 	}

@@ -100,7 +100,7 @@ var layers = map[string][]string{
 	"actors":   {"cluster/placement", "syncs", "syncs/batch", "syncs/filetree", "syncs/filter", "syncs/pages", "syncs/plan", "syncs/syncio", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/outflow", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},
 	"syncs":    {"storage", "storage/backend", "storage/backend/upload", "storage/backend/walk", "storage/disk", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/abspath", "internal/hostgate", "internal/network", "internal/outflow", "internal/retry", "transfer/...", "protos/godwit/record/v1"},
-	"storage":  {"internal/hostgate", "internal/network/...", "internal/openssh", "internal/outflow", "internal/retry", "transfer/*"},
+	"storage":  {"internal/hostgate", "internal/network/...", "internal/openssh", "internal/outflow", "internal/retry", "internal/textfile", "transfer/*"},
 	"internal": {"transfer/..."},
 	"docs":     {"transfer/*"},
 	"transfer": {}, "protos": {},

@@ -3,10 +3,9 @@
 package textfile
 
 import (
-	"bufio"
 	"bytes"
 	"fmt"
-	"io"
+	"iter"
 	"strings"
 	"unicode/utf8"
 
@@ -32,16 +31,6 @@ func narrow(content []byte) []byte {
 	return bytes.TrimPrefix(content, []byte("\ufeff"))
 }
 
-// NewReader returns a reader that converts UTF-16 to UTF-8, and passes any other encoding unchanged.
-func NewReader(content io.Reader) io.Reader {
-	buffered := bufio.NewReader(content)
-	head, _ := buffered.Peek(2) // the next read returns the same error
-	if order, wide := utf16(head); wide {
-		return unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(buffered)
-	}
-	return buffered
-}
-
 // Decode is like [Normalize] but requires UTF-8 or UTF-16. For any other encoding, it returns an error that identifies
 // the first invalid line.
 func Decode(content []byte) ([]byte, error) {
@@ -56,22 +45,27 @@ func Decode(content []byte) ([]byte, error) {
 	return text, nil
 }
 
-// Names returns the lines of a list of file names, without the empty ones. Names are bytes, so their
+// Names yields the lines of a list of file names, without the empty ones. Names are bytes, so their
 // encoding is not checked and their spaces are kept.
 //
 // In a list with LF line endings, as find writes it, a name may end in "Icon\r": macOS keeps the icon
 // of a folder in such a file. Any other CR ends a line.
-func Names(content []byte) (names []string) {
+func Names(content []byte) iter.Seq[string] {
 	text := string(narrow(content))
 	unix := strings.Count(text, "\n") > strings.Count(text, "\r\n")
-	for line := range strings.SplitSeq(text, "\n") {
-		if unix && (line == "Icon\r" || strings.HasSuffix(line, "/Icon\r")) {
-			names = append(names, line)
-			continue
+	return func(yield func(string) bool) {
+		for line := range strings.SplitSeq(text, "\n") {
+			separator := "\r"
+			if unix && (line == "Icon\r" || strings.HasSuffix(line, "/Icon\r")) {
+				separator = "\n"
+			}
+			for name := range strings.SplitSeq(line, separator) {
+				if name != "" && !yield(name) {
+					return
+				}
+			}
 		}
-		names = append(names, strings.FieldsFunc(line, func(r rune) bool { return r == '\r' })...)
 	}
-	return names
 }
 
 // TidyPath trims surrounding white space from a line returned by [Names], and converts Windows backslashes to slashes.

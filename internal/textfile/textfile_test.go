@@ -86,7 +86,7 @@ func TestNames(t *testing.T) {
 		"./a\n./Icon\r\n":                     {"./a", "./Icon\r"},
 		"./a\r\n./Icon\r\n":                   {"./a", "./Icon"},
 	} {
-		if got := textfile.Names([]byte(saved)); !slices.Equal(got, want) {
+		if got := slices.Collect(textfile.Names([]byte(saved))); !slices.Equal(got, want) {
 			t.Errorf("%q: %q, want %q", saved, got, want)
 		}
 	}

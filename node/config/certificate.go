@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -127,7 +126,7 @@ func loadAuthorities(path string) (*x509.CertPool, error) {
 	if path == "" {
 		return nil, nil
 	}
-	pem, err := os.ReadFile(path)
+	pem, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, &Error{Key: "tls-ca", Message: "cannot read file", Err: err}
 	}
@@ -191,11 +190,11 @@ func isNode(c *x509.Certificate) bool {
 
 // loadKeyPair is like [tls.LoadX509KeyPair], but accepts files in any text encoding.
 func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	certificate, err := os.ReadFile(certFile)
+	certificate, err := textfile.ReadFile(certFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := os.ReadFile(keyFile)
+	key, err := textfile.ReadFile(keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

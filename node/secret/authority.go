@@ -11,9 +11,10 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"time"
+
+	"godwit/internal/textfile"
 )
 
 // Validity periods, in days, of the CA certificate and of the certificates that the CA signs. Some
@@ -79,7 +80,7 @@ func loadAuthority(dir string) (*authority, error) {
 func readAuthority(dir string) (*authority, error) {
 	certPath := filepath.Join(dir, AuthorityCert)
 	keyPath := filepath.Join(dir, authorityKey)
-	certPEM, err := os.ReadFile(certPath)
+	certPEM, err := textfile.ReadFile(certPath)
 	if err != nil {
 		return nil, err
 	}

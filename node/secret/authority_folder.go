@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/internal/textfile"
 	"godwit/storage/disk"
 )
 
@@ -135,7 +136,7 @@ func ChangedCopies(dir string) (paths []string) {
 
 // readWithTime returns the content and the modification time of a file, or zero values.
 func readWithTime(path string) (string, time.Time) {
-	data, err := os.ReadFile(path)
+	data, err := textfile.ReadFile(path)
 	info, statErr := os.Stat(path)
 	if err != nil || statErr != nil {
 		return "", time.Time{}
@@ -284,5 +285,5 @@ func readPrivate(path string) ([]byte, error) {
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
 		return nil, fmt.Errorf("read %s: %w (mode %04o), use chmod 600", path, errReadable, mode)
 	}
-	return os.ReadFile(path)
+	return textfile.ReadFile(path)
 }

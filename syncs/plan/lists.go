@@ -73,16 +73,29 @@ func textSize(texts []string) (size int) {
 
 // CheckSize returns an error if the list is too large.
 func (l List) CheckSize(field string) *errcode.Error {
-	if len(l.Files)+len(l.Checksums) <= MaxListItems && l.Size() <= maxListBytes {
+	return CheckListSize(field, len(l.Files)+len(l.Checksums), l.Size())
+}
+
+// CheckListSize returns an error if a list with that many paths and checksums, or that many bytes, is too large.
+func CheckListSize(field string, items, bytes int) *errcode.Error {
+	if items <= MaxListItems && bytes <= maxListBytes {
 		return nil
 	}
 	return errcode.Invalid(errcode.TooLarge, field, "list exceeds 1,000,000 paths and checksums or 48 MiB; split the list")
 }
 
+// CheckPatternSize returns an error if patterns with a total of that many bytes are too large.
+func CheckPatternSize(bytes int) *errcode.Error {
+	if bytes <= maxInlineListSize {
+		return nil
+	}
+	return errcode.Invalid(errcode.TooLarge, "filter", "patterns exceed 1 MiB; list the paths with --files-from instead")
+}
+
 func (s *Spec) setLongList() *errcode.Error {
 	patterns := textSize(s.Filter.Include) + textSize(s.Filter.Exclude)
-	if patterns > maxInlineListSize {
-		return errcode.Invalid(errcode.TooLarge, "filter", "patterns exceed 1 MiB; list the paths with --files-from instead")
+	if e := CheckPatternSize(patterns); e != nil {
+		return e
 	}
 	list := List{s.Filter.Files, s.Checksums}
 	if e := list.CheckSize("filter"); e != nil {

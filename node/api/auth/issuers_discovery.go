@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
@@ -29,7 +28,7 @@ const (
 func discovery(cfg config.Issuer) (func(context.Context) ([]byte, error), error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
 	if cfg.CAFile != "" {
-		certificates, err := os.ReadFile(cfg.CAFile)
+		certificates, err := textfile.ReadFile(cfg.CAFile)
 		if err != nil {
 			return nil, err
 		}
@@ -86,7 +85,7 @@ type issuerTransport struct {
 // RoundTrip implements [http.RoundTripper].
 func (t issuerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.tokenFile != "" {
-		token, err := os.ReadFile(t.tokenFile)
+		token, err := textfile.ReadFile(t.tokenFile)
 		if err != nil {
 			return nil, err
 		}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
 
+	"godwit/internal/textfile"
 	"godwit/node/config"
 )
 
@@ -52,7 +52,7 @@ func newKeySet(cfg config.Issuer, log *slog.Logger) (k *keySet, err error) {
 		k.read, err = discovery(cfg)
 		return k, err
 	}
-	k.read = func(context.Context) ([]byte, error) { return os.ReadFile(cfg.KeysFile) }
+	k.read = func(context.Context) ([]byte, error) { return textfile.ReadFile(cfg.KeysFile) }
 	_, err = k.fetch(context.Background())
 	return k, err
 }

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+
+	"godwit/internal/textfile"
 )
 
 // Trust specifies where a process finds the system's CA certificates: the values of SSL_CERT_FILE and SSL_CERT_DIR.
@@ -48,7 +50,7 @@ func (t Trust) Roots() *x509.CertPool {
 	}
 	pool := x509.NewCertPool()
 	add := func(path string) bool {
-		pem, err := os.ReadFile(path)
+		pem, err := textfile.ReadFile(path)
 		return err == nil && pool.AppendCertsFromPEM(pem)
 	}
 	bundles := systemBundles

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/oauth2/google"
 
 	"godwit/internal/network"
+	"godwit/internal/textfile"
 	"godwit/storage/backend/account"
 )
 
@@ -67,10 +68,10 @@ func noCredentials(cause string) *account.TokenError {
 // readCredentials returns the content of the credential file, or nil if the user has none.
 func readCredentials() ([]byte, error) {
 	if name := os.Getenv("GOOGLE_APPLICATION_CREDENTIALS"); name != "" {
-		return os.ReadFile(name)
+		return textfile.ReadFile(name)
 	}
 	if folder := os.Getenv("CLOUDSDK_CONFIG"); folder != "" {
-		if data, err := os.ReadFile(filepath.Join(folder, loginFile)); !errors.Is(err, fs.ErrNotExist) {
+		if data, err := textfile.ReadFile(filepath.Join(folder, loginFile)); !errors.Is(err, fs.ErrNotExist) {
 			return data, err
 		}
 	}
@@ -78,7 +79,7 @@ func readCredentials() ([]byte, error) {
 	if home == "" {
 		return nil, nil
 	}
-	data, _ := os.ReadFile(filepath.Join(home, ".config", "gcloud", loginFile)) // a service may not be able to read its home folder
+	data, _ := textfile.ReadFile(filepath.Join(home, ".config", "gcloud", loginFile)) // a service may not be able to read its home folder
 	return data, nil
 }
 

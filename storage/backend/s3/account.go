@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"os"
 	"path"
 
+	"godwit/internal/textfile"
 	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/place"
 )
@@ -93,7 +93,7 @@ func (c *Config) useProfile(name string) error {
 	c.Region = p.Region
 	c.Addressing = Addressing(p.Addressing)
 	if p.CABundle != "" {
-		bundle, err := os.ReadFile(p.CABundle)
+		bundle, err := textfile.ReadFile(p.CABundle)
 		c.RootCAs = x509.NewCertPool()
 		if err != nil || !c.RootCAs.AppendCertsFromPEM(bundle) {
 			return fmt.Errorf("ca_bundle of profile %q contains no readable certificate", name)

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 
 	"godwit/internal/openssh"
+	"godwit/internal/textfile"
 )
 
 // hostFile is a known_hosts file, with its text in UTF-8.
@@ -34,7 +35,7 @@ func parseHostFiles(names []string) (ssh.HostKeyCallback, map[string]hostFile, e
 		if _, err := os.Stat(name); err != nil {
 			continue
 		}
-		raw, err := os.ReadFile(name)
+		raw, err := textfile.ReadFile(name)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -1,9 +1,10 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
+	"errors"
 	"io"
+	"iter"
 	"os"
 	"strings"
 
@@ -24,8 +25,7 @@ type File struct {
 	Stdin io.Reader
 	// MaxSize is the maximum file size in bytes. The default is 16 MiB.
 	MaxSize int64
-	// Read, if not nil, replaces the default way of reading the content. size is the raw size in bytes, or 0 if
-	// unknown.
+	// Read, if not nil, is used by [File.Bytes] instead of [textfile.ReadAll]. Its errors must be ready for display.
 	Read func(in io.Reader, size int64) ([]byte, error)
 }
 
@@ -43,61 +43,67 @@ func (f File) Text() (string, error) {
 }
 
 // Names reads the file as a list of file names, one per line; see [textfile.Names].
-func (f File) Names() ([]string, error) {
+func (f File) Names() (iter.Seq[string], error) {
 	content, err := f.Bytes()
 	return textfile.Names(content), err
 }
 
 // Lines returns the lines of [File.Text], without their endings.
-func (f File) Lines() ([]string, error) {
+func (f File) Lines() (iter.Seq[string], error) {
 	text, err := f.Text()
-	return strings.Split(text, "\n"), err
+	return strings.SplitSeq(text, "\n"), err
 }
 
 // ZeroSeparated reads a NUL-separated list, as written by "find -print0". Empty items are dropped.
-func (f File) ZeroSeparated() ([]string, error) {
+func (f File) ZeroSeparated() (iter.Seq[string], error) {
 	content, err := f.Bytes()
-	return strings.FieldsFunc(string(content), func(r rune) bool { return r == 0 }), err
+	return strings.FieldsFuncSeq(string(content), func(r rune) bool { return r == 0 }), err
 }
 
 // Bytes returns the raw content. Use it for data that is sent as is or has its own format.
 func (f File) Bytes() ([]byte, error) {
-	limit := cmp.Or(f.MaxSize, maxFile)
-	tooLarge := Usagef("%s: file is larger than %s", f.Flag, HumanBytes(limit))
-	if info, err := os.Stat(f.Name); !f.isStdin() && err == nil && info.Mode().IsRegular() && info.Size() > limit {
-		return nil, tooLarge
+	if f.Read != nil {
+		return f.read(f.Read)
 	}
-	content, err := f.Head(limit + 1)
-	if int64(len(content)) > limit {
-		return nil, tooLarge
-	}
-	return content, err
+	return f.read(func(in io.Reader, size int64) ([]byte, error) {
+		limit := cmp.Or(f.MaxSize, maxFile)
+		content, err := textfile.ReadAll(in, size, limit, nil)
+		return content, ReadError(f.Flag, limit, err)
+	})
 }
-
-func (f File) isStdin() bool { return f.Stdin != nil && f.Name == "-" }
 
 // Head returns the first n bytes of the file, or all bytes of a shorter file.
 func (f File) Head(n int64) ([]byte, error) {
-	var size int64
-	in := f.Stdin
-	if !f.isStdin() {
-		file, err := os.Open(f.Name)
-		if err != nil {
-			return nil, Unreadable(f.Flag, err)
-		}
-		defer file.Close()
-		in = file
-		if info, err := file.Stat(); err == nil {
-			size = min(info.Size(), n)
-		}
+	return f.read(func(in io.Reader, _ int64) ([]byte, error) {
+		content, err := io.ReadAll(io.LimitReader(in, n))
+		return content, ReadError(f.Flag, n, err)
+	})
+}
+
+// read opens the file and calls readAll with its size in bytes, or 0 if that is unknown.
+func (f File) read(readAll func(in io.Reader, size int64) ([]byte, error)) ([]byte, error) {
+	if f.Stdin != nil && f.Name == "-" {
+		return readAll(f.Stdin, 0)
 	}
-	in = io.LimitReader(in, n)
-	if f.Read != nil {
-		return f.Read(in, size)
-	}
-	content := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead)) // preallocate; growing would multiply memory use
-	if _, err := content.ReadFrom(in); err != nil {
+	file, err := os.Open(f.Name)
+	if err != nil {
 		return nil, Unreadable(f.Flag, err)
 	}
-	return content.Bytes(), nil
+	defer file.Close()
+	var size int64
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+		size = info.Size()
+	}
+	return readAll(file, size)
+}
+
+// ReadError converts an error, which may be nil, from reading the file for a flag. limit is its size limit in bytes.
+func ReadError(flag string, limit int64, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, textfile.ErrTooLarge):
+		return Usagef("%s: file is larger than %s", flag, HumanBytes(limit))
+	}
+	return Unreadable(flag, err)
 }

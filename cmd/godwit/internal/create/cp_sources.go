@@ -353,8 +353,12 @@ func (t targets) add(path string, from origin) (repeated bool, err error) {
 		return false, cli.Usagef("%s and %s have the same destination %s; copy one of them under a different name",
 			operandAt(first.url).redacted(), operandAt(from.url).redacted(), cli.ShownPath(path))
 	case len(t) >= maxTargets:
-		return false, cli.Usagef("too many source files (more than %d); copy one folder at a time with 'godwit cp -r'", maxTargets)
+		return false, errTooManyTargets()
 	}
 	t[path] = from
 	return repeated, nil
+}
+
+func errTooManyTargets() error {
+	return cli.Usagef("too many source files (more than %d); copy one folder at a time with 'godwit cp -r'", maxTargets)
 }

@@ -1,7 +1,10 @@
 package create
 
 import (
+	"bytes"
 	"context"
+	"errors"
+	"io"
 
 	"google.golang.org/protobuf/proto"
 
@@ -9,6 +12,7 @@ import (
 	"godwit/cmd/godwit/internal/login"
 	"godwit/cmd/godwit/internal/session"
 	"godwit/cmd/godwit/internal/submit"
+	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -32,7 +36,7 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 		return nil, err
 	}
 	if !isSource(from.GetUrl()) {
-		return cli.File{Flag: flag, Name: at, Stdin: d.App.Stdin, MaxSize: cli.MaxList}.Bytes()
+		return d.readFile(flag, at)
 	}
 	original := template.GetSource().GetUrl()
 	template = proto.CloneOf(template)
@@ -53,10 +57,31 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 		}
 	}
 	found, err := submit.InspectWithRetries(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: maxDocument}, d.retriesUnavailable(), warn)
-	if len(found.GetContent()) < maxDocument {
-		return found.GetContent(), err
+	if err != nil {
+		return nil, err
+	}
+	if content := found.GetContent(); len(content) < maxDocument {
+		return d.readAll(flag, bytes.NewReader(content), int64(len(content)))
 	}
 	return nil, cli.Usagef("%s is too large (%s or more); download it first and pass the local file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
+}
+
+// readFile reads a local file or standard input.
+func (d *documentReader) readFile(flag, name string) ([]byte, error) {
+	read := func(in io.Reader, size int64) ([]byte, error) { return d.readAll(flag, in, size) }
+	return cli.File{Flag: flag, Name: name, Stdin: d.App.Stdin, Read: read}.Bytes()
+}
+
+// readAll reads and decompresses a document. It stops at the size limit, or before it would exceed the memory limit.
+func (d *documentReader) readAll(flag string, in io.Reader, size int64) ([]byte, error) {
+	text, err := manifest.Read(in, size, cli.MaxList, d.checks.checkMemory)
+	if _, isRefusal := errors.AsType[*cli.Error](err); isRefusal {
+		return nil, err
+	}
+	if errors.Is(err, manifest.ErrDecompress) && flag != "--checksum-file" {
+		return nil, listError(err)
+	}
+	return text, cli.ReadError(flag, cli.MaxList, err)
 }
 
 // redactedDocument returns the path of a document, or its URL without secrets.

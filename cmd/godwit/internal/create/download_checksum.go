@@ -46,7 +46,8 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 	if err != nil {
 		return err
 	}
-	file, err := unlessStopped(ctx, manifest.ParseChecksumFile, saved)
+	parse := func(saved []byte) (manifest.ChecksumFile, error) { return manifest.ParseChecksumFile(saved, nil) }
+	file, err := unlessStopped(ctx, parse, saved)
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), cli.Unreadable("--checksum-file", err))
 	}

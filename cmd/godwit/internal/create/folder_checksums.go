@@ -34,7 +34,10 @@ func (b *syncBuilder) checksums(ctx context.Context, s *session.Session, source 
 	if err != nil {
 		return nil, err
 	}
-	file, err := manifest.ParseChecksumFile(saved)
+	file, err := manifest.ParseChecksumFile(saved, checkListLength)
+	if errcode.Has(err, errcode.TooLarge) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, cli.Unreadable("--checksum-file", err)
 	}

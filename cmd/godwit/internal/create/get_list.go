@@ -5,10 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"path"
 	"runtime"
@@ -56,7 +53,7 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	if r.isStoredList() {
 		return nil, nil
 	}
-	saved, err := r.readFile("--input-file", r.input)
+	saved, err := r.documents.readFile("--input-file", r.input)
 	if err != nil {
 		return nil, err
 	}
@@ -66,22 +63,6 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 		}
 		return cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest))
 	})
-}
-
-// readFile returns the text of a local list. It fails if the text would exceed the memory limit.
-func (r *listReader) readFile(flag, name string) ([]byte, error) {
-	read := func(in io.Reader, size int64) ([]byte, error) {
-		options := manifest.Options{MaxBytes: cli.MaxList, URLColumn: r.urlColumn}
-		text, err := manifest.Read(in, size, options, func() error { return r.checks.checkMemory(0) })
-		if _, isRefusal := errors.AsType[*cli.Error](err); err == nil || isRefusal {
-			return text, err
-		}
-		if _, isFileError := errors.AsType[*fs.PathError](err); isFileError {
-			return nil, cli.Unreadable(flag, err)
-		}
-		return nil, listError(err)
-	}
-	return cli.File{Flag: flag, Name: name, Stdin: r.App.Stdin, MaxSize: cli.MaxList, Read: read}.Bytes()
 }
 
 // entryCheck validates an input file entry. It may modify the entry.

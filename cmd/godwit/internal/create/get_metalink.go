@@ -26,7 +26,7 @@ func isLocalMetalink(arg string) bool { return isMetalink(arg) && !isSource(arg)
 // readMetalink returns the downloads in the local Metalink named by arg. arg's destination is a folder or standard
 // output.
 func (r *listReader) readMetalink(arg manifest.Entry) ([]*file, error) {
-	saved, err := r.readFile(arg.URL, arg.URL)
+	saved, err := r.documents.readFile(arg.URL, arg.URL)
 	if err != nil {
 		return nil, err
 	}

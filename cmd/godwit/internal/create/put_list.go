@@ -50,11 +50,17 @@ func (c *putCommand) readSources() ([]uploadSource, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all []uploadSource
-	for _, line := range lines {
+	var list distinctList
+	for line := range lines {
 		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
+		if list.add(line) && len(list.items) > maxTargets {
+			return nil, errTooManyTargets()
+		}
+	}
+	all := make([]uploadSource, 0, len(list.items))
+	for _, line := range list.items {
 		source, name, _ := strings.Cut(line, "\t")
 		all = append(all, uploadSource{source, name})
 	}
@@ -111,11 +117,16 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 			return nil
 		}
 		name, err := filepath.Rel(at, file)
-		found = append(found, uploadSource{file, path.Join(below, name)})
+		if found = append(found, uploadSource{file, path.Join(below, name)}); len(found) > maxTargets {
+			return fs.SkipAll
+		}
 		return err
 	})
 	if err != nil {
 		return nil, cli.Unreadable("SRC", err)
+	}
+	if len(found) > maxTargets {
+		return nil, errTooManyTargets()
 	}
 	return found, nil
 }

@@ -3,15 +3,10 @@ package create
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
 )
-
-// maxPathFile is the size limit in bytes for a pattern or path list. It is large because every line may repeat the
-// source path.
-const maxPathFile = 64 << 20
 
 // selector builds a file filter from the selection flags and the lists they refer to.
 type selector struct {
@@ -22,15 +17,15 @@ type selector struct {
 }
 
 func (sel *selector) filter(ctx context.Context, source *pb.Endpoint) (*pb.SyncFilter, error) {
-	included, err := sel.readLists("--include-from", sel.includeFrom, cli.File.Lines)
+	included, err := sel.readPatterns("--include-from", sel.includeFrom)
 	if err != nil {
 		return nil, err
 	}
-	excluded, err := sel.readLists("--exclude-from", sel.excludeFrom, cli.File.Lines)
+	excluded, err := sel.readPatterns("--exclude-from", sel.excludeFrom)
 	if err != nil {
 		return nil, err
 	}
-	paths, err := sel.readLists("--files-from", sel.filesFrom, cli.File.Names)
+	paths, err := sel.readPaths()
 	if err != nil {
 		return nil, err
 	}
@@ -38,8 +33,8 @@ func (sel *selector) filter(ctx context.Context, source *pb.Endpoint) (*pb.SyncF
 		return nil, err
 	}
 	m := &pb.SyncFilter{
-		Include: slices.Concat(sel.include, listedPatterns(included)),
-		Exclude: slices.Concat(sel.exclude, listedPatterns(excluded)),
+		Include: slices.Concat(sel.include, included),
+		Exclude: slices.Concat(sel.exclude, excluded),
 		Files:   paths,
 		MinSize: int64(sel.minSize),
 		MaxSize: int64(sel.maxSize),
@@ -53,27 +48,4 @@ func (sel *selector) filter(ctx context.Context, source *pb.Endpoint) (*pb.SyncF
 		return nil, cli.Usagef("--files-from: list contains no paths")
 	}
 	return m, nil
-}
-
-// readLists returns the items in the files given for a flag: one per line, or NUL-separated with --from0.
-func (sel *selector) readLists(flag string, names []string, read func(cli.File) ([]string, error)) ([]string, error) {
-	if all, found := sel.lists[flag]; found {
-		return all, nil
-	}
-	if sel.from0 {
-		read = cli.File.ZeroSeparated
-	}
-	var all []string
-	for _, name := range names {
-		items, err := read(cli.File{Flag: flag, Name: name, Stdin: sel.App.Stdin, MaxSize: maxPathFile})
-		if err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(items, func(item string) bool { return strings.Contains(item, "\x00") }) {
-			return nil, cli.Usagef("%s: list contains NUL bytes; use --from0 if its entries are NUL-separated", flag)
-		}
-		all = append(all, items...)
-	}
-	sel.lists[flag] = all
-	return all, nil
 }

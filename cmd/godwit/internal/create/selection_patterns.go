@@ -17,19 +17,16 @@ import (
 // maxPatternWarnings is the maximum number of individual pattern warnings printed.
 const maxPatternWarnings = 10
 
-// listedPatterns returns the pattern on each line. As in rsync and rclone, a line that begins with
-// # or ; is a comment.
-func listedPatterns(lines []string) (patterns []string) {
-	for _, line := range lines {
-		line = strings.TrimSpace(line)
-		if line == "" || line[0] == '#' || line[0] == ';' {
-			continue
-		}
-		// A no-break space may be part of a name, or may have been pasted in place of a space.
-		plain := strings.ReplaceAll(line, "\u00a0", " ")
-		patterns = append(patterns, slices.Compact([]string{plain, line})...)
+// listedPatterns returns the patterns that a line stands for. As in rsync and rclone, a line that begins with # or ; is
+// a comment.
+func listedPatterns(line string) []string {
+	line = strings.TrimSpace(line)
+	if line == "" || line[0] == '#' || line[0] == ';' {
+		return nil
 	}
-	return patterns
+	// A no-break space may be part of a name, or may have been pasted in place of a space.
+	plain := strings.ReplaceAll(line, "\u00a0", " ")
+	return slices.Compact([]string{plain, line})
 }
 
 // checkPatterns rejects invalid patterns. Patterns that look like mistakes cause a warning when copying, and an error

@@ -202,7 +202,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
 		if err != nil {
 			return nil, err
 		}
-		lines, err := c.selector.readLists("--files-from", c.filesFrom, cli.File.Names)
+		lines, err := c.selector.readPaths()
 		if err != nil {
 			return nil, err
 		}

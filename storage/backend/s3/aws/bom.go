@@ -3,10 +3,11 @@ package aws
 import (
 	"bytes"
 	"fmt"
-	"os"
 
 	sdk "github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
+
+	"godwit/internal/textfile"
 )
 
 // Windows editors may start a file with a byte order mark (BOM). The AWS SDK then skips the first profile, or every
@@ -15,7 +16,7 @@ import (
 // fileWithBOM returns the path of the AWS credentials or config file that starts with a BOM, or "" if neither does.
 func fileWithBOM() string {
 	for _, path := range []string{credentialsFile(), configFile()} {
-		saved, _ := os.ReadFile(path) // loadFile already reported any error
+		saved, _ := textfile.ReadFile(path) // loadFile already reported any error
 		for _, mark := range []string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"} {
 			if bytes.HasPrefix(saved, []byte(mark)) {
 				return path

@@ -16,6 +16,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 	"gopkg.in/ini.v1"
+
+	"godwit/internal/textfile"
 )
 
 // Settings are the AWS settings of a process, except for its credentials. They can be encoded as
@@ -87,7 +89,7 @@ func LoadSettings() (Settings, error) {
 		s.Identity += "\n" + os.Getenv(name)
 	}
 	if path := cmp.Or(os.Getenv("AWS_CA_BUNDLE"), p.get("ca_bundle")); path != "" {
-		if s.CABundle, err = os.ReadFile(path); err != nil {
+		if s.CABundle, err = textfile.ReadFile(path); err != nil {
 			return Settings{}, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
 		}
 		if len(s.CABundle) == 0 {
@@ -170,7 +172,7 @@ func filePath(variable, name string) string {
 
 // loadFile reads an AWS config file. A missing or forbidden file is treated as empty.
 func loadFile(path string) (*ini.File, error) {
-	saved, err := os.ReadFile(path)
+	saved, err := textfile.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
 		return ini.Empty(), nil
