@@ -440,3 +440,9 @@ func TestTailKeepsTheEnd(t *testing.T) {
 		}
 	})
 }
+
+func TestTimeoutHasADefault(t *testing.T) {
+	if p, err := prepare(Config{Argv: []string{"/bin/sh"}}); err != nil || p.timeout != DefaultTimeout {
+		t.Errorf("timeout is %v (%v), want %v", p.timeout, err, DefaultTimeout)
+	}
+}

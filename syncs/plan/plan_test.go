@@ -445,3 +445,14 @@ func TestUnreadableDestinationFolderFailsOnlyIfNeeded(t *testing.T) {
 		}
 	}
 }
+
+func TestPathsPerSyncAreLimited(t *testing.T) {
+	p := planner{index: &index{}, at: Cursor{Paths: MaxPaths}}
+	if err := p.err(); err != nil {
+		t.Errorf("at the limit: %v", err)
+	}
+	p.at.Paths++
+	if err := p.err(); !errcode.Has(err, errcode.TooLarge) {
+		t.Errorf("above the limit: %v, want %s", err, errcode.TooLarge)
+	}
+}

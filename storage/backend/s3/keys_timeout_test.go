@@ -28,6 +28,7 @@ func TestUnansweredListingIsRepeatedSoon(t *testing.T) {
 	for name, c := range map[string]struct{ first, later, timeout, want time.Duration }{
 		"lost response":     {first: time.Hour, want: time.Minute},
 		"slow server":       {first: slow, later: slow, want: time.Minute + slow},
+		"at the limit":      {first: time.Hour, later: listTimeout - time.Second, want: time.Minute + listTimeout - time.Second},
 		"timeout of a user": {first: slow, later: slow, timeout: time.Hour, want: slow},
 	} {
 		t.Run(name, func(t *testing.T) {

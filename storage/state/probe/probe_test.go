@@ -285,7 +285,7 @@ func (c clockStore) ClockSkew(context.Context) (time.Duration, error) { return c
 func TestProbeJudgesClock(t *testing.T) {
 	for skew, want := range map[time.Duration]probe.Outcome{
 		0: probe.Pass, -4 * time.Minute: probe.Pass, 6 * time.Minute: probe.Warn,
-		-6 * time.Minute: probe.Warn, 16 * time.Minute: probe.Fail, -time.Hour: probe.Fail,
+		-6 * time.Minute: probe.Warn, 15*time.Minute - 10*time.Second: probe.Warn, 16 * time.Minute: probe.Fail, -time.Hour: probe.Fail,
 	} {
 		report := probe.RecordsQuick(t.Context(), clockStore{storagetest.NewMemory(), skew}, "state")
 		if c := checkOf(t, report, "clock"); c.Outcome != want || report.Safe != (want != probe.Fail) {
