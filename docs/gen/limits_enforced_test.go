@@ -120,7 +120,7 @@ var enforced = map[string]check{
 	"restarts because the source changed":                   testedBy("transfer.TestHistories/changed-too-often"),
 	"restarts because the server lost an unfinished upload": testedBy("transfer.TestHistories/send-lost"),
 
-	"size of an `--input-file`, Metalink or `--checksum-file`": notChecked,
+	"size of an `--input-file`, Metalink or `--checksum-file`": testedBy("internal/manifest.TestReadStopsAtTheLimit"),
 	"size of a list, Metalink or checksum file on a server":    notChecked,
 	"wildcard matches in `cp` or `mv` without `-r`":            testedBy("cmd/godwit/systemtest.TestWildcardMatchesAreLimited_Long"),
 	"files in a `cp`, `mv` or `put` with several sources":      testedBy("cmd/godwit/internal/create.TestTargetsAreLimited"),
@@ -159,6 +159,8 @@ var enforced = map[string]check{
 		}
 		return nil
 	}),
+
+	"consecutive pages without a new entry in a listing of a bucket or repository": testedBy("storage/backend/walk.TestProgress"),
 
 	"transfer groups per namespace": counted(errcode.Quota, func(b *bench, name string) error {
 		return errorOf(b.api.CreateGroup(b.Context(), &pb.Group{Name: name}))
