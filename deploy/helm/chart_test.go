@@ -289,9 +289,11 @@ func TestRefusedValues(t *testing.T) {
 		"config.insecure=true":               "config.insecure",
 		"terminationGracePeriodSeconds=10":   "terminationGracePeriodSeconds",
 		"knownHosts=a,config.known-hosts=/b": "config.known-hosts",
-		"caBundle.existingConfigMap=a,caBundle.existingSecret=b": "either existingConfigMap or existingSecret",
-		"extraVolumeMounts[0].name=a":                            "mountPath",
-		"serviceMonitor.on=true":                                 "serviceMonitor",
+		"caBundle.existingConfigMap=a,caBundle.existingSecret=b":                               "either existingConfigMap or existingSecret",
+		"extraVolumeMounts[0].name=a":                                                          "mountPath",
+		"serviceMonitor.enabled=true":                                                          "serviceMonitor.tokenSecret",
+		"serviceMonitor.enabled=true,serviceMonitor.tokenSecret=keys,keys.existingSecret=keys": "serviceMonitor.tokenSecret",
+		"serviceMonitor.on=true":                                                               "serviceMonitor",
 	} {
 		out, trouble, err := helm(t, "template", "trial", "godwit", "--kube-version", kubeVersion,
 			"--values", "godwit/ci/minimal-values.yaml", "--set", set)

@@ -186,8 +186,8 @@ serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
-  # A Secret whose key "token" has a token of the role monitor. When empty,
-  # Prometheus gets the token that allows everything.
+  # A Secret whose key "token" has a token of the role monitor. Required; you can
+  # create the Secret after the installation.
   tokenSecret: ""
   # A Secret with a certificate for calling (client.pem, client.key), which nodes
   # with tls ask for. That of the nodes themselves when empty.

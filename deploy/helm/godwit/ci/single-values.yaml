@@ -7,5 +7,5 @@ persistence: {enabled: true}
 preStopSleepSeconds: 0
 podDisruptionBudget: {enabled: false}
 networkPolicy: {enabled: false}
-serviceMonitor: {enabled: true}
+serviceMonitor: {enabled: true, tokenSecret: godwit-monitor}
 test: {enabled: false}

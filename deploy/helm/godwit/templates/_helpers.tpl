@@ -179,6 +179,11 @@ are missing too, and a pod without its group could not read its keys. The value 
 {{- if not .Values.keys.existingSecret -}}
 {{- fail "keys.existingSecret: name the Secret with secrets key, gossip key and token; see the chart's README" -}}
 {{- end -}}
+{{- $monitorToken := .Values.serviceMonitor.tokenSecret -}}
+{{- $isRootToken := and (eq (toString $monitorToken) .Values.keys.existingSecret) (eq .Values.keys.token "token") -}}
+{{- if and .Values.serviceMonitor.enabled (or (not $monitorToken) $isRootToken) -}}
+{{- fail "serviceMonitor.tokenSecret: name a separate Secret with a token from 'godwit token create prometheus --role monitor'; see the chart's README" -}}
+{{- end -}}
 {{- if and (.Values.caBundle).existingConfigMap (.Values.caBundle).existingSecret -}}
 {{- fail "caBundle: name either existingConfigMap or existingSecret" -}}
 {{- end -}}

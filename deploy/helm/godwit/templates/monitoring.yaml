@@ -19,13 +19,8 @@ spec:
       scheme: {{ include "godwit.scheme" . }}
       authorization:
         credentials:
-          {{- with .Values.serviceMonitor.tokenSecret }}
-          name: {{ . | quote }}
+          name: {{ .Values.serviceMonitor.tokenSecret | quote }}
           key: token
-          {{- else }}
-          name: {{ .Values.keys.existingSecret | quote }}
-          key: {{ .Values.keys.token }}
-          {{- end }}
       {{- if .Values.tls.enabled }}
       tlsConfig:
         serverName: {{ include "godwit.fullname" . }}.{{ .Release.Namespace }}.svc
