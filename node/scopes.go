@@ -28,8 +28,8 @@ type scope struct {
 
 // grant holds the namespace settings from which a scope is built.
 type grant struct {
-	// foreign lists the file roots that belong to other namespaces and are therefore off limits. It is set only for the
-	// default namespace.
+	// foreign lists the file roots that belong or belonged to other namespaces and are therefore off limits. It is set
+	// only for the default namespace.
 	roots, foreign, commands []string
 	networks                 []netip.Prefix
 }
@@ -55,6 +55,7 @@ func (s *scopes) of(ns string) *scope {
 	if ns == namespace.Default {
 		for _, other := range s.node.namespaces.All() {
 			g.foreign = append(g.foreign, other.Roots...)
+			g.foreign = append(g.foreign, other.ClosedRoots...)
 		}
 		if len(g.foreign) == 0 {
 			return s.whole

@@ -58,6 +58,7 @@ func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) er
 			return m, err
 		}
 		noteRevoked(before, m)
+		CloseLostRoots(before, m)
 		body, encodeErr := EncodeTeams(m)
 		if encodeErr != nil {
 			return nil, encodeErr

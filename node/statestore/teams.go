@@ -25,8 +25,8 @@ type Access struct {
 	Bindings []Credential `json:"bindings"`
 	// StillRevoked lists the credentials that were not restored, because they were revoked in the replaced store.
 	StillRevoked []Credential `json:"stillRevoked"`
-	// RemovedNamespaces lists the namespaces that existed only in the replaced store. Their folders belong to the
-	// default namespace after the import.
+	// RemovedNamespaces lists the namespaces that existed only in the replaced store. Their folders stay closed
+	// until they are assigned again.
 	RemovedNamespaces []string `json:"removedNamespaces"`
 	// TeamsKept is set if the import kept the store's existing namespaces and tokens, because they had been left out of
 	// the backup.
@@ -73,6 +73,8 @@ func teamsToImport(ctx context.Context, records storage.RecordStore, copied *rec
 			access.RemovedNamespaces = append(access.RemovedNamespaces, n.GetName())
 		}
 	}
+	teams.ClosedRoots = slices.Concat(teams.GetClosedRoots(), present.GetClosedRoots())
+	record.CloseLostRoots(present, teams)
 	access.revokeAgain(teams, present.GetRevoked())
 	return teams, access, nil
 }

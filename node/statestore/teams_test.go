@@ -75,7 +75,14 @@ func TestImportNamesTokensAndKeepsRevocations(t *testing.T) {
 	if got := importAccess(t, w.records, early); !slices.Equal(got.RemovedNamespaces, []string{"ml"}) {
 		t.Errorf("the import of an early backup reports %+v", got)
 	}
+	importAccess(t, w.records, early)
+	if got := w.teams().GetClosedRoots(); !slices.Equal(got, []string{"/srv/ml"}) {
+		t.Errorf("closed folders after two imports of the early backup: %q", got)
+	}
 	got = importAccess(t, w.records, text)
+	if got := w.teams().GetClosedRoots(); len(got) > 0 {
+		t.Errorf("closed folders after the namespace was restored: %q", got)
+	}
 	lead.Revoke = ""
 	binding.Revoke = ""
 	if !slices.Equal(got.Tokens, []Credential{scraper}) || !slices.Equal(got.StillRevoked, []Credential{lead, binding}) {

@@ -369,3 +369,46 @@ func TestExportAndImportKeepNamespaces(t *testing.T) {
 	ml.status("t", pb.Transfer_COMPLETED)
 	ml.wantContent(ml.file("b"), "content")
 }
+
+func TestLostFolderStaysClosedUntilItIsAssigned(t *testing.T) {
+	setRoots := func(p *parity, name string, roots ...string) error {
+		_, err := p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: name, Roots: roots}, "roots")
+		return err
+	}
+	for name, lose := range map[string]func(*parity) error{
+		"namespace removed": func(p *parity) error { return p.c.DeleteNamespace(p.ctx, "ml") },
+		"roots cleared":     func(p *parity) error { return setRoots(p, "ml") },
+		"root replaced":     func(p *parity) error { return setRoots(p, "ml", p.file("of-ml2")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newParity(t)
+			ml := p.team("ml")
+			web := p.team("web")
+			secret := ml.local("secret", "content")
+			p.local("of-ml-own", "content")
+			folder := "file://" + ml.root + "/"
+			if err := lose(p); err != nil {
+				t.Fatal(err)
+			}
+			p.refuses(nodetest.Between("read", secret, "file://"+p.file("copy")), "path.denied")
+			if got := nodetest.Must(p.entries("file://" + p.root + "/"))(p); !slices.Equal(got, []string{"of-ml-own"}) {
+				t.Errorf("the default namespace lists %q", got)
+			}
+			p.refused(setRoots(p, "default", web.root), "namespace.invalid")
+			p.refused(setRoots(p, "default", ml.root+"/part"), "namespace.invalid")
+
+			if err := setRoots(p, "web", ml.root); err != nil {
+				t.Fatal(err)
+			}
+			nodetest.Must(web.entries(folder))(p)
+			p.refused(setRoots(p, "default", ml.root), "namespace.invalid")
+
+			if err := errors.Join(setRoots(p, "web"), setRoots(p, "default", ml.root+"/")); err != nil {
+				t.Fatal(err)
+			}
+			nodetest.Must(p.entries(folder))(p)
+			_, err := p.entries("file://" + web.root + "/")
+			p.refused(err, "path.denied")
+		})
+	}
+}

@@ -13,6 +13,8 @@ type Settings struct {
 	// roots. [Default] has no roots of its own; it may access everything in the node's roots that does not belong to
 	// another namespace.
 	Roots []string
+	// ClosedRoots is set only for [Default]. It lists the former roots of other namespaces, which it may not access either.
+	ClosedRoots []string
 	// EgressAllow lists the networks that the namespace may connect to in addition to public addresses. [Default] uses
 	// the node's list instead.
 	EgressAllow []netip.Prefix

@@ -99,6 +99,12 @@ func (r *Registry) UpdateNamespace(ctx context.Context, wanted *pb.Namespace, fi
 		for _, field := range fields {
 			settingFields[field](n, wanted)
 		}
+		if n.GetName() == namespace.Default {
+			if err := returnRoots(m, n.GetRoots()); err != nil {
+				return err
+			}
+			n.Roots = nil
+		}
 		if err := r.normalize(n); err != nil {
 			return err
 		}
@@ -156,7 +162,7 @@ func (r *Registry) normalize(n *recordpb.Namespace) error {
 }
 
 // DeleteNamespace removes a namespace with its tokens and bindings, unless it owns other records. Its files are not
-// deleted.
+// deleted, and its folders stay closed until they are assigned again.
 func (r *Registry) DeleteNamespace(ctx context.Context, name string) error {
 	if e := namespace.CheckName(name); e != nil {
 		return e

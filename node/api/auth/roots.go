@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
 )
@@ -38,6 +39,19 @@ func (r *Registry) claimRoots(m *recordpb.Teams, n *recordpb.Namespace) error {
 	for _, root := range n.GetRoots() {
 		if err := os.MkdirAll(root, rootMode); err != nil {
 			return invalidRoot("cannot create file root: %v", err)
+		}
+	}
+	return nil
+}
+
+// returnRoots gives the closed folders at or below roots back to the default namespace.
+func returnRoots(m *recordpb.Teams, roots []string) error {
+	if err := cleanRoots(roots); err != nil {
+		return err
+	}
+	for _, root := range roots {
+		if !record.ReopenRoots(m, root) {
+			return invalidRoot("%s is not a former root of a namespace: other roots of the default namespace can only be set with --file-root", root)
 		}
 	}
 	return nil

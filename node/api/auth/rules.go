@@ -200,7 +200,7 @@ func (r Rules) checkNear(at, field string) *errcode.Error {
 	case isFile && !r.Personal && !isBelow(r.Roots, path):
 		denied.Message = r.outside(path)
 	case isFile && (r.isForeign(path) || r.isForeign(resolved)):
-		denied.Message = path + " belongs to another namespace"
+		denied.Message = path + " belongs to another namespace, or did and was not assigned again (see 'godwit namespace set --help')"
 	case isFile && !r.namesOnly && r.isPrivate(resolved):
 		denied.Message = path + " is reserved for the node's state or keys; choose another path"
 	default:

@@ -30,6 +30,8 @@ func newSnapshot(m *recordpb.Teams, read time.Time) *Snapshot {
 		settings = append(settings, settingsOf(n))
 	}
 	s.settings = settings.All()
+	i := slices.IndexFunc(s.settings, func(s namespace.Settings) bool { return s.Name == namespace.Default })
+	s.settings[i].ClosedRoots = m.GetClosedRoots()
 	for _, t := range m.GetTokens() {
 		s.tokens[string(t.GetHash())] = t
 	}

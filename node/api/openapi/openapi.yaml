@@ -5737,7 +5737,7 @@ components:
           description: Required. 1 to 63 of [a-z0-9-], beginning with a letter or digit.
           type: string
         roots:
-          description: Absolute paths of the namespace's folders. They are inside the file roots of the nodes and do not overlap the folders of another namespace. Not for "default".
+          description: Absolute paths of the namespace's folders. They are inside the file roots of the nodes and do not overlap the folders of another namespace. A folder that a namespace loses stays closed to "default", which has no list of its own; set this field in an update to return such a folder to it.
           items:
             type: string
           type: array

@@ -33,7 +33,8 @@ type Namespace struct {
 	// Required. 1 to 63 of [a-z0-9-], beginning with a letter or digit.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Absolute paths of the namespace's folders. They are inside the file roots of the nodes and do
-	// not overlap the folders of another namespace. Not for "default".
+	// not overlap the folders of another namespace. A folder that a namespace loses stays closed to
+	// "default", which has no list of its own; set this field in an update to return such a folder to it.
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
 	// Networks that are allowed besides public addresses, in CIDR form. Not for "default".
 	EgressAllow []string `protobuf:"bytes,3,rep,name=egress_allow,json=egressAllow,proto3" json:"egress_allow,omitempty"`

@@ -94,7 +94,8 @@ func newNamespaceSet(a *cli.App) *cobra.Command {
 		Short: "Update a namespace",
 		Args:  cli.Arguments(1, 1),
 		Long: `Update a namespace. A repeatable flag replaces the whole list, and an empty value clears
-it. Only the weight and limits can be set for the default namespace.`,
+it. A folder that a namespace loses stays closed until --root assigns it again. For the
+default namespace, you can only set the weight and limits, and assign such folders.`,
 		Example: "  godwit namespace set ml --weight 3 --max-queued 100000\n  godwit namespace set ml --egress-allow ''",
 	}
 	settings := addNamespaceFlags(cmd)

@@ -250,7 +250,7 @@ func printAccess(w io.Writer, access *statestore.Access) {
 		fmt.Fprintln(w, "The backup contains no namespaces or tokens. The existing ones were kept.")
 	}
 	for _, name := range access.RemovedNamespaces {
-		fmt.Fprintf(w, "Namespace %s is not in the backup. Its folders now belong to the default namespace.\n", cli.Printable(name))
+		fmt.Fprintf(w, "Namespace %s is not in the backup. Its folders stay closed until you assign them again.\n", cli.Printable(name))
 	}
 	for _, c := range access.StillRevoked {
 		fmt.Fprintf(w, "%s (role %s in %s) remains revoked.\n", cli.Printable(c.Name), cli.Printable(c.Role), cli.Printable(cmp.Or(c.Namespace, "the cluster")))

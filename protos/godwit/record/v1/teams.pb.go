@@ -35,7 +35,10 @@ type Teams struct {
 	Bindings []*Binding `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"`
 	// The fingerprints of the latest tokens and bindings that were removed, oldest first. An import does
 	// not restore them.
-	Revoked       []uint64 `protobuf:"fixed64,5,rep,packed,name=revoked,proto3" json:"revoked,omitempty"`
+	Revoked []uint64 `protobuf:"fixed64,5,rep,packed,name=revoked,proto3" json:"revoked,omitempty"`
+	// The sorted paths of folders that a namespace lost, and that were not assigned again. The default
+	// namespace cannot access them.
+	ClosedRoots   []string `protobuf:"bytes,6,rep,name=closed_roots,json=closedRoots,proto3" json:"closed_roots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -101,6 +104,13 @@ func (x *Teams) GetBindings() []*Binding {
 func (x *Teams) GetRevoked() []uint64 {
 	if x != nil {
 		return x.Revoked
+	}
+	return nil
+}
+
+func (x *Teams) GetClosedRoots() []string {
+	if x != nil {
+		return x.ClosedRoots
 	}
 	return nil
 }
@@ -457,7 +467,7 @@ var File_godwit_record_v1_teams_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_teams_proto_rawDesc = "" +
 	"\n" +
-	"\x1cgodwit/record/v1/teams.proto\x12\x10godwit.record.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe1\x01\n" +
+	"\x1cgodwit/record/v1/teams.proto\x12\x10godwit.record.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x84\x02\n" +
 	"\x05Teams\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\tR\awriteId\x12;\n" +
 	"\n" +
@@ -465,7 +475,8 @@ const file_godwit_record_v1_teams_proto_rawDesc = "" +
 	"namespaces\x12/\n" +
 	"\x06tokens\x18\x03 \x03(\v2\x17.godwit.record.v1.TokenR\x06tokens\x125\n" +
 	"\bbindings\x18\x04 \x03(\v2\x19.godwit.record.v1.BindingR\bbindings\x12\x18\n" +
-	"\arevoked\x18\x05 \x03(\x06R\arevoked\"?\n" +
+	"\arevoked\x18\x05 \x03(\x06R\arevoked\x12!\n" +
+	"\fclosed_roots\x18\x06 \x03(\tR\vclosedRoots\"?\n" +
 	"\rTeamsEnvelope\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12\x1a\n" +
 	"\bchecksum\x18\x02 \x01(\fR\bchecksum\"\x82\x02\n" +
