@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -31,6 +32,7 @@ type Cluster struct {
 	gossip    *gossip
 	watcher   *watcher
 	list      *memberlist.Memberlist
+	keyring   memberlist.Keyring
 
 	topology atomic.Pointer[Topology]
 	failed   chan error
@@ -134,6 +136,10 @@ func (c *Cluster) listen() error {
 	if err != nil {
 		return err
 	}
+	conf.Keyring = &c.keyring
+	if err := c.SetKeys(c.cfg.Keys); err != nil {
+		return err
+	}
 	if conf.Transport == nil {
 		own, err := newNetTransport(conf.BindAddr, conf.BindPort, conf.Logger)
 		if err != nil {
@@ -184,6 +190,24 @@ func (c *Cluster) Update(meta Meta) error {
 		return fmt.Errorf("cannot change node %s from %s to %s", foreign.Field, foreign.Ours, foreign.Theirs)
 	}
 	return c.announce(meta)
+}
+
+// SetKeys replaces [Config.Keys]. It cannot turn encryption off, and must not be called concurrently.
+func (c *Cluster) SetKeys(keys [][]byte) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	var err error
+	for _, key := range keys {
+		err = errors.Join(err, c.keyring.AddKey(key))
+	}
+	err = errors.Join(err, c.keyring.UseKey(keys[0]))
+	for _, old := range slices.Clone(c.keyring.GetKeys()) {
+		if !slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, old) }) {
+			err = errors.Join(err, c.keyring.RemoveKey(old))
+		}
+	}
+	return err
 }
 
 // Addr returns the node's advertised gossip address, as ip:port.

@@ -48,8 +48,8 @@ type Config struct {
 	// the nodes that it discovered, and fails if it returns an error. Only the Name, Incarnation and RemoteAddr fields
 	// of the nodes are set.
 	Check func(found []Member) error
-	// Key is the 32-byte gossip encryption key. If it is empty, gossip is not encrypted.
-	Key []byte
+	// Keys are the 32-byte gossip keys. The first one encrypts, and all decrypt. Without keys, gossip is not encrypted.
+	Keys [][]byte
 	// Label tags gossip packets, to separate them from those of other memberlist clusters. It defaults to DefaultLabel.
 	Label string
 	// Meta is the node's initial metadata.
@@ -93,8 +93,10 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Name == "" || strings.ContainsAny(c.Name, idMark+"/ ") {
 		return c, fmt.Errorf("invalid node name %q", c.Name)
 	}
-	if len(c.Key) != 0 && len(c.Key) != 32 {
-		return c, fmt.Errorf("gossip key must be 32 bytes, got %d", len(c.Key))
+	for _, key := range c.Keys {
+		if len(key) != 32 {
+			return c, fmt.Errorf("gossip key must be 32 bytes, got %d", len(key))
+		}
 	}
 	if len(c.Label) > memberlist.LabelMaxSize {
 		return c, fmt.Errorf("gossip label must be at most %d bytes, got %d", memberlist.LabelMaxSize, len(c.Label))
@@ -147,7 +149,6 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 		return nil, errors.New("gossip address: advertise address is required when listening on all interfaces")
 	}
 	out.Label = c.Label
-	out.SecretKey = c.Key
 	out.ProbeInterval = c.ProbeInterval
 	out.ProbeTimeout = c.ProbeTimeout
 	out.SuspicionMult = c.SuspicionMult

@@ -187,7 +187,7 @@ func TestOnSocketsRefusals(t *testing.T) {
 		})
 	}
 	t.Run("another state store", func(t *testing.T) {
-		cfg := cluster.Config{Name: "n2", BindAddr: "127.0.0.1:0", Seeds: []string{seedOf(n1)}, Meta: identity, Key: []byte(strings.Repeat("k", 32))}
+		cfg := cluster.Config{Name: "n2", BindAddr: "127.0.0.1:0", Seeds: []string{seedOf(n1)}, Meta: identity, Keys: [][]byte{[]byte(strings.Repeat("k", 32))}}
 		cfg.Meta.ClusterID = "c2"
 		_, err := cluster.Start(cfg)
 		var foreign *cluster.ForeignError

@@ -33,7 +33,7 @@ func undisturbed(w *world, nodes []*process, run func()) {
 
 // secured gives a node a gossip key.
 func secured(key string) func(*cluster.Config) {
-	return func(c *cluster.Config) { c.Key = []byte(key) }
+	return func(c *cluster.Config) { c.Keys = [][]byte{[]byte(key)} }
 }
 
 func TestForeignersAreRefused(t *testing.T) {
@@ -287,7 +287,7 @@ func TestConfigurationIsChecked(t *testing.T) {
 			"no name":        func(c *cluster.Config) { c.Name = "" },
 			"a mark":         func(c *cluster.Config) { c.Name = "n@1" },
 			"a slash":        func(c *cluster.Config) { c.Name = "n/1" },
-			"a short key":    func(c *cluster.Config) { c.Key = []byte("short") },
+			"a short key":    func(c *cluster.Config) { c.Keys = [][]byte{[]byte("short")} },
 			"a long label":   func(c *cluster.Config) { c.Label = strings.Repeat("l", 256) },
 			"no port":        func(c *cluster.Config) { c.Seeds = []string{"10.0.0.1"} },
 			"no number":      func(c *cluster.Config) { c.Seeds = []string{"10.0.0.1:http"} },

@@ -71,6 +71,9 @@ func (n *Node) reloadKeys() error {
 		}
 		n.sealer.Replace(next)
 	}
+	if err := n.member.updateGossipKeys(); err != nil {
+		return err
+	}
 	n.cfg.Logger.InfoContext(ctx, "secrets keys changed", slog.Any("ids", next.KeyIDs()))
 	return statestore.LoadKeyHistory(ctx, n.records, n.sealer)
 }

@@ -22,6 +22,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/node/config"
 	"godwit/node/health/reach"
+	"godwit/node/internal/localuser"
 	"godwit/node/internal/peers"
 )
 
@@ -103,7 +104,11 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 	}
 	m.running, m.stop = context.WithCancel(panics.WithLogger(context.Background(), n.cfg.Logger))
 	m.paths = &reach.Members{Self: n.cfg.Name, Client: m.client, Changed: m.publishTopology}
-	m.server = peers.Serve(listener, config, incarnation, m.handle, n.cfg.Logger)
+	var userOf localuser.Lookup
+	if config == nil && !n.cfg.Insecure {
+		userOf = n.cfg.UserOf
+	}
+	m.server = peers.Serve(listener, config, userOf, incarnation, m.handle, n.cfg.Logger)
 	return m, nil
 }
 
@@ -259,6 +264,7 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 		err = m.startGossip(ctx, freePort, contact)
 	}
 	var listenErr *cluster.ListenError
+	var keyMismatch *cluster.KeyMismatchError
 	switch {
 	case err == nil:
 		m.loops.Go(m.keepAnnouncing)
@@ -269,6 +275,8 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	case cfg.Standalone() && errors.As(err, &listenErr):
 		cfg.Logger.WarnContext(ctx, "clustering is disabled: other nodes cannot join this node", slog.Any("error", err))
 		return nil
+	case errors.As(err, &keyMismatch) && m.node.gossipKey == nil:
+		return m.explainKeyMismatch(ctx, keyMismatch)
 	}
 	return joinError(err)
 }
@@ -292,7 +300,7 @@ func (m *member) startGossip(ctx context.Context, addr, contact string) (err err
 		Check: func(found []cluster.Member) error {
 			return m.node.awaitStore(ctx, func() error { return m.node.checkSameStore(ctx, found) })
 		},
-		Key:           m.node.gossipKey,
+		Keys:          m.node.gossipKeys(),
 		Meta:          m.meta(),
 		Logger:        cfg.Logger.With(slog.String("component", "cluster")),
 		OnTopology:    m.onTopology,

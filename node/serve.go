@@ -14,6 +14,7 @@ import (
 	"godwit/node/api/apigate"
 	"godwit/node/api/ui"
 	"godwit/node/config"
+	"godwit/node/internal/localuser"
 )
 
 // Timeouts for API connections.
@@ -85,8 +86,11 @@ func (n *Node) openAPI() error {
 		ConnContext:       apigate.WithConn,
 		ErrorLog:          slog.NewLogLogger(n.cfg.Logger.Handler(), slog.LevelDebug),
 	}
-	if n.role.foreground {
+	switch {
+	case n.role.foreground: // only the user can open its socket
 		n.server.Handler = n.callers.Handler(n.withPipes(n.server.Handler), n.closing)
+	case n.tokens == nil && !n.cfg.Insecure:
+		localuser.Restrict(n.server, n.cfg.UserOf)
 	}
 	n.server.Protocols.SetHTTP1(true)
 	if n.cert == nil {

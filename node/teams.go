@@ -108,7 +108,7 @@ func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
 	}
 	problems := auth.TeamsProblems(teamsConfig(cfg, set), m, time.Now())
 	if cfg.APITokenFile == "" && len(m.GetTokens()) > 0 {
-		problems = append(problems, "tokens with roles exist, but all clients have full access because api-token-file is not set")
+		problems = append(problems, "tokens with roles exist, but have no effect because api-token-file is not set")
 	}
 	for _, problem := range problems {
 		d.add(area, "record", SeverityWarning, problem)

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
 	"syscall"
 	"time"
 
@@ -176,6 +177,9 @@ func (h *Host) Lookup(_ context.Context, name string) ([]netip.Addr, error) {
 	}
 	return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
 }
+
+// UserOf returns the current user, who runs all simulated processes.
+func (h *Host) UserOf(net.Conn) (int, error) { return os.Geteuid(), nil }
 
 // FreeSpace returns the host's free disk space, which is the same for all folders.
 func (h *Host) FreeSpace(string) (float64, error) {

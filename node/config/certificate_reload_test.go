@@ -94,7 +94,7 @@ func connectByName(t *testing.T, from, to *Certificate, host string) func() erro
 		t.Fatal(err)
 	}
 	respond := func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil }
-	t.Cleanup(peers.Serve(listener, to.ForNodes(), "1", respond, slog.New(slog.DiscardHandler)).Close)
+	t.Cleanup(peers.Serve(listener, to.ForNodes(), nil, "1", respond, slog.New(slog.DiscardHandler)).Close)
 	client := peers.NewClient("n2", from.ForNodes(), func(ctx context.Context, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", listener.Addr().String())
 	})

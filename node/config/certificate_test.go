@@ -47,7 +47,7 @@ func TestNodesKnowEachOtherByCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := peers.Serve(listener, configs[ours], "1", func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil }, slog.New(slog.DiscardHandler))
+	server := peers.Serve(listener, configs[ours], nil, "1", func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil }, slog.New(slog.DiscardHandler))
 	defer server.Close()
 
 	with := func(change func(*tls.Config)) func() *tls.Config {

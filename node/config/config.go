@@ -91,7 +91,8 @@ type Config struct {
 	// ClientCerts is "required" or "optional". With "optional", API clients need only a token. The default is
 	// "required" if TLSCA is set.
 	ClientCerts string `yaml:"client-certs"`
-	// GossipKeyFile holds the 32-byte key that all nodes encrypt gossip with.
+	// GossipKeyFile holds the 32-byte key that all nodes encrypt gossip with. By default, the key is derived from the
+	// secrets key.
 	GossipKeyFile string `yaml:"gossip-key-file"`
 	// Gossip probes a member every GossipProbeInterval (default 1 s), suspects the member if it
 	// does not respond within GossipProbeTimeout (default 250 ms), and declares it dead after
@@ -102,7 +103,8 @@ type Config struct {
 	// SecretsKeyFile holds the 32-byte key that encrypts the secrets in records. By default a key is created in
 	// DataDir.
 	SecretsKeyFile string `yaml:"secrets-key-file"`
-	// Insecure allows non-loopback addresses without a token, TLS or gossip encryption.
+	// Insecure allows non-loopback addresses without a token, TLS or gossip encryption. Ports without a token or
+	// certificates then serve every user, and gossip is encrypted only with GossipKeyFile.
 	Insecure bool `yaml:"insecure"`
 	// NoUI disables the web UI.
 	NoUI bool `yaml:"no-ui"`

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"godwit/cluster"
+	"godwit/node/internal/localuser"
 )
 
 // Host replaces the network and the disk of the machine, so that a node can run in a simulation.
@@ -15,6 +16,8 @@ type Host interface {
 	// Listen and Dial take a TCP address of the form host:port.
 	Listen(addr string) (net.Listener, error)
 	Dial(ctx context.Context, addr string) (net.Conn, error)
+	// UserOf returns the ID of the user who opened an accepted connection.
+	UserOf(conn net.Conn) (int, error)
 	// Lookup resolves a host name.
 	Lookup(ctx context.Context, name string) ([]netip.Addr, error)
 	// Gossip listens for gossip at host:port.
@@ -32,6 +35,14 @@ func (c *Config) Listen(addr string) (net.Listener, error) {
 		return net.Listen("tcp", addr)
 	}
 	return c.Host.Listen(addr)
+}
+
+// UserOf returns the ID of the user who opened a connection to a listener from [Config.Listen].
+func (c *Config) UserOf(conn net.Conn) (int, error) {
+	if c.Host == nil {
+		return localuser.Of(conn)
+	}
+	return c.Host.UserOf(conn)
 }
 
 // Dialer returns the Dial method of Host, or nil if the node is on a real network, where each

@@ -59,6 +59,8 @@ type keyring struct {
 type key struct {
 	id   [keyIDSize]byte
 	aead cipher.AEAD
+	// gossip is not part of Derived, which is kept in the state store after the key is removed.
+	gossip []byte
 	Derived
 }
 
@@ -102,6 +104,7 @@ func newKey(material []byte) (*key, error) {
 	k := &key{}
 	k.API = derive("godwit page tokens", KeySize)
 	k.Results = derive("godwit results", KeySize)
+	k.gossip = derive("godwit gossip", KeySize)
 	copy(k.id[:], derive("godwit key id", keyIDSize))
 	sealing := derive("godwit record secrets", KeySize)
 	if err := errors.Join(failures...); err != nil {
@@ -198,6 +201,14 @@ func (s *Sealer) WebhookKeys() (keys [][]byte) {
 func (s *Sealer) SigningKeys() (keys [][]byte) {
 	for _, k := range s.ring.Load().keys {
 		keys = append(keys, k.API)
+	}
+	return keys
+}
+
+// GossipKeys returns a key for gossip for each current secrets key, in order.
+func (s *Sealer) GossipKeys() (keys [][]byte) {
+	for _, k := range s.ring.Load().keys {
+		keys = append(keys, k.gossip)
 	}
 	return keys
 }

@@ -10,6 +10,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/node/api/audit"
 	"godwit/node/api/auth"
+	"godwit/node/internal/localuser"
 	"godwit/transfer/errcode"
 )
 
@@ -18,8 +19,8 @@ const NamespaceHeader = "Godwit-Namespace"
 
 // Guard authenticates and authorizes API requests. It is safe for concurrent use.
 type Guard struct {
-	// Tokens are the bearer tokens that grant the role root. If Tokens is nil, authentication is
-	// disabled and every caller has that role.
+	// Tokens are the bearer tokens that grant the role root. If Tokens is nil, every caller
+	// that passes [localuser.Check] has that role.
 	Tokens *auth.FileTokens
 	// Teams is the registry of namespaces and stored tokens. It is nil if the node has only the default namespace and
 	// no stored tokens.
@@ -32,6 +33,13 @@ type identityKey struct{}
 // Authenticate rejects requests without a valid token. The next handler must pass all routes through [Guard.Authorize].
 func (g Guard) Authenticate(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := localuser.Check(r); err != nil {
+			// Without a WWW-Authenticate header, the web page shows the message instead of asking for a token.
+			discardBody(w, r)
+			Refuse(w, r, http.StatusUnauthorized, errcode.Errorf(errcode.Auth,
+				"%v: to serve other users, write a random token to a file and start the node with --api-token-file FILE", err))
+			return
+		}
 		if q := r.URL.Query(); g.Tokens != nil && (q.Has("token") || q.Has("access_token")) {
 			Refuse(w, r, http.StatusBadRequest, errcode.Errorf(errcode.Auth, "token must be sent in the Authorization header, not in the URL"))
 			return

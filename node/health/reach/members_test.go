@@ -46,7 +46,7 @@ func (m *mesh) run(t *testing.T, d time.Duration) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(peers.Serve(listener, nil, "", m.handler(ctx, ms), slog.New(slog.DiscardHandler)).Close)
+		t.Cleanup(peers.Serve(listener, nil, nil, "", m.handler(ctx, ms), slog.New(slog.DiscardHandler)).Close)
 		t.Cleanup(ms.Client.Close)
 		ms.Mark(topology)
 		go ms.Watch(ctx)

@@ -179,6 +179,8 @@ func answer(res *http.Response) ([]byte, error) {
 		return body, nil
 	case res.StatusCode == http.StatusMisdirectedRequest:
 		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, unansweredError{errMisdirected})
+	case res.StatusCode == http.StatusForbidden: // the node is as unreachable as with a rejected certificate
+		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, unansweredError{errors.New(text)})
 	case res.StatusCode < http.StatusInternalServerError:
 		return nil, fmt.Errorf("%w: %s", ErrNotCarriedOut, text)
 	}

@@ -57,7 +57,7 @@ func startAt(t testing.TB, name, addr string, handler Handler, log *slog.Logger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &node{Server: Serve(listener, nil, name+"-1", handler, log), Client: NewClient(name, nil, nil), addr: listener.Addr().String(), incarnation: name + "-1"}
+	n := &node{Server: Serve(listener, nil, nil, name+"-1", handler, log), Client: NewClient(name, nil, nil), addr: listener.Addr().String(), incarnation: name + "-1"}
 	n.close = sync.OnceFunc(func() {
 		n.Client.Close()
 		n.Server.Close()

@@ -37,7 +37,7 @@ func serveProcess() {
 		return
 	}
 	var served atomic.Int64
-	Serve(listener, nil, os.Getenv(processIncarnation), func(ctx context.Context, _, kind string, _ []byte) ([]byte, error) {
+	Serve(listener, nil, nil, os.Getenv(processIncarnation), func(ctx context.Context, _, kind string, _ []byte) ([]byte, error) {
 		n := served.Add(1)
 		if kind == "wait" {
 			fmt.Println("waiting")

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"godwit/node/internal/localuser"
 )
 
 const (
@@ -43,8 +45,8 @@ type Server struct {
 // Serve serves requests from other nodes on listener until Close is called. It accepts only requests addressed to
 // incarnation, which identifies this node process. config is called for each connection and must return a configuration
 // that offers h2, requires client certificates, and sets VerifyConnection, which is called again for each request. If
-// config is nil, connections are not authenticated.
-func Serve(listener net.Listener, config func() *tls.Config, incarnation string, handler Handler, log *slog.Logger) *Server {
+// userOf is not nil, only this process's user and root are served. If both are nil, connections are not authenticated.
+func Serve(listener net.Listener, config func() *tls.Config, userOf localuser.Lookup, incarnation string, handler Handler, log *slog.Logger) *Server {
 	s := &Server{handler: handler, log: log, slots: make(chan struct{}, maxRequests), served: make(chan struct{})}
 	s.SetIncarnation(incarnation)
 	s.server = &http.Server{
@@ -58,6 +60,9 @@ func Serve(listener net.Listener, config func() *tls.Config, incarnation string,
 		ReadHeaderTimeout: openingTimeout,
 		MaxHeaderBytes:    maxHeader,
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+	}
+	if userOf != nil {
+		localuser.Restrict(s.server, userOf)
 	}
 	serve := s.server.Serve
 	if config != nil {
@@ -96,6 +101,11 @@ func (s *Server) accepts(incarnation string) bool {
 }
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
+	if err := localuser.Check(r); err != nil {
+		w.Header().Set("Connection", "close") // the lookup may have failed only temporarily
+		http.Error(w, err.Error()+": run all nodes as one user, or give them certificates with --keys-dir", http.StatusForbidden)
+		return
+	}
 	select {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()

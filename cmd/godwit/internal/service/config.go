@@ -57,7 +57,7 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.TLSCA, "tls-ca", "", "PEM `file` with the CAs that sign the certificates of clients and nodes")
 	cli.AddWord(cmd, &c.ClientCerts, "client-certs", "", "whether API clients need a certificate as well as a token (default: required with --tls-ca)", "required", "optional")
 	fs.BoolVar(&c.NoUI, "no-ui", false, "disable the web UI")
-	fs.BoolVar(&c.Insecure, "insecure", false, "allow the API to listen on a non-loopback address without a token and TLS")
+	fs.BoolVar(&c.Insecure, "insecure", false, "serve every user without a token, and allow non-loopback addresses without TLS or a gossip key")
 }
 
 // addStores adds the flags that specify where state and results are stored.
