@@ -188,12 +188,15 @@ upgrade_package() {
 	mkdir -p "$root/var/lib/dpkg"
 	"${dpkg[@]}" --install "$(VERSION=0.0.0~git20261228.b47905ee GODWIT_STAGE=$work/local deploy/deb.sh "$work")"
 	echo '# edited' >>"$root/etc/godwit/godwit.yaml"
+	cp "$root/etc/godwit/token" "$work/token"
 	"${dpkg[@]}" --install "$1"
+	cmp "$root/etc/godwit/token" "$work/token"
 	"${dpkg[@]}" --status godwit | grep -Fx "Version: $(deploy/version.sh)"
 	grep -Fx '# edited' "$root/etc/godwit/godwit.yaml"
 	check_installed "$root/usr" vendor-completions
 	"${dpkg[@]}" --purge godwit
 	test ! -e "$root/usr"
+	test ! -e "$root/etc/godwit/token"
 }
 
 # check_installed checks the files below a prefix, and runs a download, a sync and the demo. The second argument is the

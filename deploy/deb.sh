@@ -76,6 +76,22 @@ CONTROL
 cat >"$root/DEBIAN/postinst" <<'POSTINST'
 #!/bin/sh
 set -e
+token=$DPKG_ROOT/etc/godwit/token
+groups=$DPKG_ROOT/etc/group
+# The group is not named godwit, because systemd cannot create a dynamic user with the name of an existing group.
+# A root folder that is still being set up has no groups.
+if [ "$1" = configure ] && [ -w "$groups" ]; then
+	groupadd --force --system ${DPKG_ROOT:+--prefix "$DPKG_ROOT"} godwit-admin
+fi
+if [ "$1" = configure ] && [ ! -e "$token" ]; then
+	(umask 077 && head -c 32 /dev/urandom | base64 >"$token.new")
+	if [ -w "$groups" ]; then
+		gid=$(sed -n 's/^godwit-admin:[^:]*:\([0-9]*\):.*/\1/p' "$groups")
+		chgrp "${gid:-godwit-admin}" "$token.new"
+		chmod 640 "$token.new"
+	fi
+	mv "$token.new" "$token"
+fi
 if [ "$1" = configure ] && [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
 	[ -z "$2" ] || systemctl try-restart godwit.service
@@ -91,6 +107,9 @@ PRERM
 cat >"$root/DEBIAN/postrm" <<'POSTRM'
 #!/bin/sh
 set -e
+if [ "$1" = purge ]; then
+	rm -f "$DPKG_ROOT/etc/godwit/token"
+fi
 if [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
 fi

@@ -19,9 +19,10 @@ import (
 // machineFiles are the files that the manual asks for, and those that replace the rest of a system.
 var machineFiles = map[string]string{
 	"etc/passwd":         "root:x:0:0::/:\ngodwit:x:900:900::/:\n",
-	"etc/group":          "root:x:0:\ngodwit:x:900:\n",
+	"etc/group":          "root:x:0:\ngodwit:x:900:\ngodwit-admin:x:902:\n",
 	"etc/os-release":     "ID=test\n",
 	"etc/godwit/keys/ca": "",
+	"etc/godwit/token":   "the-token-of-the-package\n",
 	"log":                "",
 	"srv/www/file":       "content",
 
@@ -71,6 +72,11 @@ func TestUnit_Long(t *testing.T) {
 		{"the state is private", `
 			test -f /var/lib/godwit/secrets.key
 			` + asColleague + `test ! -x /var/lib/godwit/`},
+		{"only the token's group is served", `
+			setpriv --reuid 901 --regid 902 --clear-groups godwit transfer ls
+			` + asColleague + `test ! -r /etc/godwit/token
+			` + asColleague + `env -u GODWIT_API_TOKEN_FILE godwit transfer ls || status=$?
+			test "$status" = 3`},
 		{"a large folder", `
 			mkdir /srv/files/large
 			(cd /srv/files/large && seq -f scan-%05g.tif 20000 | xargs touch)
@@ -89,6 +95,13 @@ func TestUnit_Long(t *testing.T) {
 			systemctl reload godwit
 			systemctl restart godwit
 			godwit transfer show kept`},
+		{"without a token, only root is served", `
+			sed -i /^api-token-file/d /etc/godwit/godwit.yaml
+			systemctl restart godwit
+			unset GODWIT_API_TOKEN_FILE
+			godwit transfer show kept
+			` + asColleague + `godwit transfer ls || status=$?
+			test "$status" = 3`},
 	} {
 		if out, err := m.sh(step.script); err != nil {
 			t.Errorf("%s: %v\n%s", step.name, err, out)
@@ -107,6 +120,8 @@ func boot(t *testing.T) *machine {
 	m.write("etc/godwit/godwit.yaml", string(read(t, "systemd/godwit.yaml"))+unitConfig)
 	m.write("etc/godwit/environment", strings.Join(cloudtest.Environ(nil), "\n"))
 	const prepare = `go build -ldflags=-w -o "$0/program/" godwit/cmd/godwit
+		chgrp 902 "$0/etc/godwit/token"
+		chmod 640 "$0/etc/godwit/token"
 		install -d -o 900 -g 900 -m 750 "$0/srv/files" "$0/srv/open"`
 	if out, err := exec.CommandContext(t.Context(), "sh", "-ec", prepare, m.root).CombinedOutput(); err != nil {
 		t.Fatalf("preparing the root folder: %v\n%s", err, out)
@@ -168,6 +183,6 @@ func (m *machine) write(name, content string) {
 // sh runs a script as root in the container.
 func (m *machine) sh(script string) ([]byte, error) {
 	cmd := exec.CommandContext(m.t.Context(), "nsenter", "--all", "--target", strconv.Itoa(m.pid), "sh", "-exc", "umask 022\n"+script)
-	cmd.Env = cloudtest.Environ(nil, "PATH=/usr/bin", "HOME=/home", "GODWIT_SERVER=http://127.0.0.1:7480")
+	cmd.Env = cloudtest.Environ(nil, "PATH=/usr/bin", "HOME=/home", "GODWIT_SERVER=http://127.0.0.1:7480", "GODWIT_API_TOKEN_FILE=/etc/godwit/token")
 	return cmd.CombinedOutput()
 }

@@ -7,6 +7,10 @@
 #   GODWIT_DATA_DIR=/var/lib/godwit godwit doctor --config /etc/godwit/godwit.yaml
 # which sees the files in /run/credentials only while the node runs.
 
+# The package creates this token, which grants full access. Root and the group godwit-admin can read it:
+#   export GODWIT_SERVER=http://127.0.0.1:7480 GODWIT_API_TOKEN_FILE=/etc/godwit/token
+api-token-file: /etc/godwit/token
+
 slots: 32
 memory-budget: 256M
 
@@ -20,7 +24,8 @@ memory-budget: 256M
 #egress-allow: [10.0.0.0/8]
 
 # As one of several nodes: put what `godwit certs node` has made into
-# /etc/godwit/keys, credentials of S3 into /etc/godwit/environment, and say
+# /etc/godwit/keys, credentials of S3 into /etc/godwit/environment, remove
+# api-token-file above, and say
 #name: n1
 #advertise: 10.0.0.1
 #state-store: s3://state/godwit?endpoint=https://s3.example
