@@ -85,6 +85,7 @@ var limits = map[string]string{
 	"part size of a shared download":                                  "actors/internal/requests/watch.maxPart",
 	"concurrent copies from shared downloads, per node":               "actors/internal/requests/watch.maxBuffers",
 	"cookie size":                                                     "internal/network/cookies.maxCookie",
+	"size of `~/.netrc`":                                              "cmd/godwit/internal/cli.maxFile",
 	"stored upload response":                                          "storage/backend/web/httpupload.MaxAnswer",
 	"stored output per task attempt":                                  "transfer/task.maxOutput",
 	"files in a sync's history":                                       "syncs.MaxPastEntries",

@@ -9,6 +9,7 @@ import (
 // This file implements HTTP Digest authentication (RFC 7616) for servers and proxies. Credentials are sent as Basic
 // until the server requests Digest. A digestCache then stores the server's nonce, so that later requests need no extra
 // round trip and do not expose the password. Credentials that must not be sent as Basic are omitted until then.
+// Deferred credentials are omitted until the server requests either scheme, which the cache also remembers.
 
 const (
 	// maxCached is the maximum number of entries in a digestCache.
@@ -27,19 +28,22 @@ type digestRequest struct {
 	HasBody        bool
 	// NoBasic disables Basic authentication, which exposes the password.
 	NoBasic bool
+	// Deferred allows Basic authentication only after the server has requested it.
+	Deferred bool
 }
 
-// digestCache holds the last nonce for each server and user, but no passwords. The zero value is ready to use and safe
-// for concurrent use.
+// digestCache holds the last nonce for each server and user, but no passwords. A nil nonce records that the server
+// requested Basic. The zero value is ready to use and safe for concurrent use.
 type digestCache struct {
 	mu     sync.Mutex
 	nonces map[[2]string]*nonce
 }
 
-func (c *digestCache) get(r digestRequest) *nonce {
+func (c *digestCache) get(r digestRequest) (n *nonce, challenged bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.nonces[[2]string{r.Server, r.User}]
+	n, challenged = c.nonces[[2]string{r.Server, r.User}]
+	return n, challenged
 }
 
 func (c *digestCache) put(r digestRequest, n *nonce) {
@@ -61,6 +65,8 @@ type digestLogin struct {
 	// answered is set once the request has been retried with a fresh nonce from the server's challenge, rather than
 	// with a cached one.
 	answered bool
+	// withheld is set if the last attempt omitted deferred credentials.
+	withheld bool
 }
 
 // Credentials returns the Authorization or Proxy-Authorization value for the next attempt, or "" if the attempt only
@@ -68,13 +74,15 @@ type digestLogin struct {
 func (l *digestLogin) Credentials(cache *digestCache, r digestRequest) string {
 	l.cache = cache
 	l.request = r
-	if l.repeats == 0 {
-		l.nonce = cache.get(r)
+	challenged := l.repeats > 0
+	if !challenged {
+		l.nonce, challenged = cache.get(r)
 	}
+	l.withheld = r.Deferred && !challenged
 	switch {
 	case l.nonce != nil:
 		return l.nonce.respond(r, rand.Text())
-	case r.NoBasic:
+	case r.NoBasic, l.withheld:
 		return ""
 	}
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(r.User+":"+r.Password))
@@ -93,9 +101,13 @@ func (l *digestLogin) Refused(values []string) (repeat bool) {
 			best = n
 		}
 	}
-	if best != nil {
+	switch {
+	case best != nil:
 		repeat = !l.answered || best.has("stale")
-	} else if !l.request.NoBasic { // another path on the server may require Basic
+	case l.request.NoBasic:
+	case l.withheld: // many servers that accept Basic send no challenge, or one for Bearer
+		repeat = unsupportedDigest(values) == ""
+	default: // another path on the server may require Basic
 		repeat = l.nonce != nil && l.repeats == 0 && offers(challenges, "basic")
 	}
 	if repeat {

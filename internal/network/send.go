@@ -17,6 +17,9 @@ type Auth struct {
 	Repeat bool
 }
 
+// Withheld reports whether the last attempt omitted a deferred login; see [place.DeferredLoginHeader].
+func (a *Auth) Withheld() bool { return a.server.withheld }
+
 // Send sends a request, switching from Basic to Digest authentication if the server requires it. It returns an error if the proxy
 // rejects its credentials, or if the server offers only Basic when Digest is required.
 func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, auth *Auth) (response *http.Response, err error) {
@@ -30,6 +33,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		own.User = user
 		own.Password = password
 		own.NoBasic = t.digestOnly
+		own.Deferred = r.URL.Scheme == "http" && place.IsDeferredLogin(r.Header.Get("Authorization"))
 		r.Header.Del("Authorization")
 		if credentials := auth.server.Credentials(&t.nonces, own); credentials != "" {
 			r.Header.Set("Authorization", credentials)

@@ -157,5 +157,20 @@ func LoginHeader(login string) Header {
 	return Header{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(login))}
 }
 
+// deferredBasic is the spelling of the scheme that marks a deferred login. The mark is part of the value, so it is stored,
+// copied and replaced together with the password. Schemes are case-insensitive, so every parser reads it as Basic.
+const deferredBasic = "bASIc"
+
+// DeferredLoginHeader is like [LoginHeader], for a login that is sent over plain HTTP only after the server responded
+// with status 401.
+func DeferredLoginHeader(login string) Header {
+	h := LoginHeader(login)
+	h.Value = deferredBasic + strings.TrimPrefix(h.Value, "Basic")
+	return h
+}
+
+// IsDeferredLogin reports whether the value of an Authorization header comes from [DeferredLoginHeader].
+func IsDeferredLogin(value string) bool { return strings.HasPrefix(value, deferredBasic) }
+
 // IsAuthorization reports whether a header is Authorization.
 func (h Header) IsAuthorization() bool { return strings.EqualFold(h.Name, "Authorization") }

@@ -122,6 +122,10 @@ func (w *secretWorld) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	case "ok":
 		out.Header().Set("ETag", `"1"`)
 		http.ServeContent(out, r, "", time.Unix(1e9, 0), strings.NewReader("content"))
+	case "private":
+		if r.Header.Get("Authorization") == "" {
+			out.WriteHeader(http.StatusUnauthorized)
+		}
 	case "slow":
 		<-r.Context().Done()
 	case "moved":

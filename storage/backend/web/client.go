@@ -180,7 +180,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			r, e := c.openFTP(ctx, *req, h, resourceOf(h.requested, h.url))
 			return c.orEarlierMirror(ctx, req, h, r, e)
 		}
-		if _, _, hasLogin := c.loginFor(&h); hasLogin {
+		if _, hasLogin := c.loginFor(&h); hasLogin {
 			return c.followOnce(ctx, req, h)
 		}
 	}
@@ -223,6 +223,7 @@ func (c *Client) sendWithLogin(ctx context.Context, req *backend.Request, h *hop
 		}
 		h.cookies.Store(h.url, x.Response.Header["Set-Cookie"])
 		if !auth.Repeat {
+			h.withheld = auth.Withheld()
 			return x, nil
 		}
 		x.Discard()
@@ -301,8 +302,8 @@ func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
 	if given := r.Header.Get("Accept-Encoding"); given != "" && given != "identity" {
 		r.Header.Set("Accept-Encoding", acceptedEncoding(req, given))
 	}
-	if name, password, ok := c.loginFor(h); ok {
-		r.SetBasicAuth(name, password)
+	if login, ok := c.loginFor(h); ok {
+		r.Header.Set(login.Name, login.Value)
 	}
 	given := strings.Join(r.Header["Cookie"], "; ")
 	if all := h.cookies.Header(h.url, given); all == "" {

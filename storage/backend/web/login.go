@@ -14,15 +14,17 @@ import (
 
 // loginFor returns the credentials to send in place of the user's Authorization header. They come from the redirect URL
 // or, after a redirect to another host, from the user's stored logins for that host.
-func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
-	name, password, ok = strings.Cut(h.login, ":")
-	if c.config.Login == nil || password != "" || (!ok && h.trusted) {
-		return name, password, ok
+func (c *Client) loginFor(h *hop) (login place.Header, ok bool) {
+	name, password, ok := strings.Cut(h.login, ":")
+	if !ok && h.trusted {
+		return place.Header{}, false
 	}
-	if stored, secret, found := c.config.Login(h.url.Hostname()); found && (!ok || stored == name) {
-		return stored, secret, true
+	if c.config.Login != nil && password == "" {
+		if stored, secret, found := c.config.Login(h.url.Hostname()); found && (!ok || stored == name) {
+			return place.DeferredLoginHeader(stored + ":" + secret), true
+		}
 	}
-	return name, password, ok
+	return place.LoginHeader(h.login), ok
 }
 
 // followOnce is like follow, but does not resend a password that the server recently rejected. The entire redirect
@@ -35,8 +37,8 @@ func (c *Client) followOnce(ctx context.Context, req *backend.Request, h hop) (*
 		return c.follow(ctx, req, h)
 	}
 	var headers []place.Header
-	if name, password, ok := c.loginFor(&h); ok {
-		headers = []place.Header{place.LoginHeader(name + ":" + password)}
+	if login, ok := c.loginFor(&h); ok {
+		headers = []place.Header{login}
 	} else if h.trusted {
 		headers = req.Headers
 	}
@@ -62,7 +64,11 @@ func (c *Client) followOnce(ctx context.Context, req *backend.Request, h hop) (*
 // any. Without this, a user might suspect a correct password that was never sent to that server, as happens after a
 // redirect. The error is unchanged if the server got the credentials that the user supplied with the request.
 func (c *Client) explainLogin(h *hop, e *errcode.Error) {
-	_, password, sent := c.loginFor(h)
+	if h.withheld {
+		explainWithheld(h, e)
+		return
+	}
+	login, sent := c.loginFor(h)
 	forbidden := sent && e.Status == http.StatusForbidden
 	if (e.Status != http.StatusUnauthorized && e.Code != errcode.Login && !forbidden) || (h.trusted && h.login == "") {
 		return
@@ -82,7 +88,7 @@ func (c *Client) explainLogin(h *hop, e *errcode.Error) {
 		if h.redirects == 0 { // the user cannot change a redirect URL
 			advice += ", or pass credentials with a URL on that server"
 		}
-	case h.login != "" && strings.HasSuffix(h.login, ":"+password):
+	case !place.IsDeferredLogin(login.Value) && h.login != "":
 		cause = "rejected the credentials in the redirect URL"
 		advice = "request a new URL"
 	case forbidden: // may affect only this file, so the password is still sent for others
@@ -93,4 +99,15 @@ func (c *Client) explainLogin(h *hop, e *errcode.Error) {
 		advice = "correct the entry for " + h.url.Hostname()
 	}
 	e.Message = fmt.Sprintf("%s: %s %s; %s", errcode.WithoutAdvice(e.Message), server, cause, advice)
+}
+
+// explainWithheld adds a hint to the errors with which a server may hide a file from anonymous users.
+func explainWithheld(h *hop, e *errcode.Error) {
+	if e.Status != http.StatusForbidden && e.Status != http.StatusNotFound {
+		return
+	}
+	e.Message = errcode.WithoutAdvice(e.Message) + ": " + h.origin() + " did not ask for the password in ~/.netrc, so it was not sent"
+	if h.trusted {
+		e.Message += "; check the URL, or pass --user NAME to send it"
+	}
 }

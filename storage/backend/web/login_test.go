@@ -93,11 +93,18 @@ func redirectToLogin(t *testing.T, status int) (archive, login string) {
 }
 
 func TestForbiddenLoginIsNamed(t *testing.T) {
-	archive, login := redirectToLogin(t, http.StatusForbidden)
+	login := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if _, _, ok := r.BasicAuth(); !ok {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		w.WriteHeader(http.StatusForbidden)
+	})
+	archive := serveFunc(t, func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, login, http.StatusFound) })
 	for password, want := range map[string]bool{"sesame": true, "": false} {
 		_, _, err := fetch(t, newClient(t, nil, storedLogin(password)), first(archive+"/f"))
 		message := backend.AsError(err).Message
-		if strings.Contains(message, login+" (redirect target) was sent") != want {
+		if strings.Contains(message, login+" (redirect target) was sent credentials") != want {
 			t.Errorf("with the password %q: got %q", password, message)
 		}
 	}
@@ -192,5 +199,54 @@ func TestForbiddenHEADIsNoLoad(t *testing.T) {
 	}
 	if u := gates.Usage()[0]; heads.Load() != files || u.Refusals != 0 || u.Logins[0].Learned.RequestRate != 0 {
 		t.Errorf("got %d HEAD requests and %+v, want %d without refusals or a limit", heads.Load(), u, files)
+	}
+}
+
+func TestDeferredLogin(t *testing.T) {
+	deferred := place.DeferredLoginHeader("bob:sesame")
+	for name, tc := range map[string]struct {
+		login     place.Header
+		status    int
+		challenge string
+		// want has a character for each request of two downloads: + with the password, and - without it.
+		want, message string
+	}{
+		"public":       {login: deferred, status: 200, want: "--"},
+		"hidden":       {login: deferred, status: 404, want: "--", message: "--user NAME"},
+		"forbidden":    {login: deferred, status: 403, want: "--", message: "--user NAME"},
+		"only NTLM":    {login: deferred, status: 401, challenge: "NTLM", want: "--", message: "NTLM"},
+		"Basic":        {login: deferred, status: 401, challenge: `Basic realm="a"`, want: "-++"},
+		"Bearer":       {login: deferred, status: 401, challenge: "Bearer", want: "-++"},
+		"no challenge": {login: deferred, status: 401, want: "-++"},
+		"typed":        {login: place.LoginHeader("bob:sesame"), status: 404, want: "++"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			requests := make(chan string, 10)
+			url := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+				if r.Header.Get("Authorization") == place.LoginHeader("bob:sesame").Value {
+					requests <- "+"
+					return
+				}
+				requests <- "-" + r.Header.Get("Authorization")
+				w.Header().Set("WWW-Authenticate", tc.challenge)
+				w.WriteHeader(tc.status)
+			})
+			c := newClient(t, nil)
+			for _, path := range []string{"/a/f", "/b/f"} {
+				req := first(url + path)
+				req.Headers = []place.Header{tc.login}
+				_, _, err := fetch(t, c, req)
+				if (err == nil) != (tc.message == "") || !strings.Contains(fmt.Sprint(err), tc.message) {
+					t.Errorf("got the error %v, want %q", err, tc.message)
+				}
+			}
+			got := ""
+			for len(requests) > 0 {
+				got += <-requests
+			}
+			if got != tc.want {
+				t.Errorf("the requests are %q, want %q", got, tc.want)
+			}
+		})
 	}
 }

@@ -36,6 +36,8 @@ type hop struct {
 	ifRange bool
 	// login is the NAME:PASSWORD from a redirect URL for this origin, or "".
 	login string
+	// withheld is set if the request omitted a login from the netrc file, because the server did not ask for it.
+	withheld bool
 	// attempted lists the origins for which this chain has started a login attempt.
 	attempted []string
 	// cookies is the redirect chain's cookie jar.

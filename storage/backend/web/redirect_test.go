@@ -463,6 +463,7 @@ func TestBodyFromElsewhere(t *testing.T) {
 func TestCredentialsOfMirrors(t *testing.T) {
 	home := webtest.New(t, webtest.Options{Size: 10})
 	mirror := webtest.New(t, webtest.Options{Size: 10, Addr: "127.0.0.2:0"})
+	mirror.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusUnauthorized, 1 })
 	c := newClient(t, nil, func(c *network.Config) {
 		c.Login = func(host string) (name, password string, ok bool) { return "me", host, host == "127.0.0.2" }
 	})
@@ -478,7 +479,10 @@ func TestCredentialsOfMirrors(t *testing.T) {
 	if q := home.Requests()[0]; q.Header.Get("Authorization") != "secret" || q.Host != "other.example" {
 		t.Errorf("the first server got %v for %s", q.Header, q.Host)
 	}
-	q := mirror.Requests()[0]
+	if sent := mirror.Requests()[0].Header.Get("Authorization"); sent != "" {
+		t.Errorf("the mirror got %q before it asked", sent)
+	}
+	q := mirror.Requests()[1]
 	if name, password, _ := basic(q.Header.Get("Authorization")); name != "me" || password != "127.0.0.2" || q.Header.Get("Cookie") != "" || q.Host == "other.example" {
 		t.Errorf("the mirror got %v for %s", q.Header, q.Host)
 	}

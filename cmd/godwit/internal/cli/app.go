@@ -58,19 +58,16 @@ type App struct {
 	// HTTPClient sends the requests to --server. It is nil except in a simulation.
 	HTTPClient *http.Client
 
-	// files caches the results of ReadOnce. It maps each path to a function that returns the file's content.
-	files sync.Map
+	// loaded maps each key of Once to a function that returns the cached result.
+	loaded sync.Map
 	// layouts holds the layouts registered with SetHelpLayout.
 	layouts map[*cobra.Command]HelpLayout
 }
 
-// ReadOnce returns the content of a file. Only the first call for a path reads the file, because it
-// may be a pipe.
-func (a *App) ReadOnce(path string) ([]byte, error) {
-	type reader = func() ([]byte, error)
-	stored, _ := a.files.LoadOrStore(path, sync.OnceValues(func() ([]byte, error) { return os.ReadFile(path) }))
-	read, _ := stored.(reader)
-	return read()
+// Once returns the result of load, which runs only for the command's first call with that key.
+func (a *App) Once[T any](key string, load func() T) T {
+	stored, _ := a.loaded.LoadOrStore(key, sync.OnceValue(load))
+	return stored.(func() T)()
 }
 
 // Warn prints a warning on standard error.

@@ -30,8 +30,8 @@ func (dl *downloader) seriesKeyOf(f *file) (seriesKey, bool) {
 		{f.from.Scheme().Name, f.from.Host(), f.from.remote},
 		{f.to.Scheme().Name, f.to.Host(), f.to.remote},
 	}
-	if dl.requests.connector.netrc != "" || dl.both.user+dl.source.user != "" {
-		if _, err := url.Parse(f.from.URL()); err != nil { // an invalid URL gets no password; see [server.loginFor]
+	if !dl.requests.connector.netrc.IsEmpty() || dl.both.user+dl.source.user != "" {
+		if _, err := url.Parse(f.from.URL()); err != nil { // an invalid URL gets no password; see [server.addLogin]
 			return key, false
 		}
 	} else if f.from.Scheme().TakesHTTPOptions() {

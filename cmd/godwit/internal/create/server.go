@@ -188,11 +188,11 @@ func (s *server) headersFor(at *pb.Endpoint, moreHeaders []string) ([]*pb.Header
 	}
 	bare, userinfo := place.CutLogin(at.GetUrl())
 	at.Url = bare
-	credentials, err := s.loginFor(bare, userinfo)
+	headers, err = s.addLogin(headers, bare, userinfo)
 	if err != nil {
 		return nil, err
 	}
-	return s.cookies.Add(login.Add(headers, credentials), bare), nil
+	return s.cookies.Add(headers, bare), nil
 }
 
 // limit applies the command's host limits to an endpoint, unless it and all its mirrors are local.
@@ -248,23 +248,29 @@ func (c *connector) connectBuckets(t *pb.Transfer, f *file) {
 	}
 }
 
-// loginFor returns NAME:PASSWORD for a URL, or "". Any part that --user and the URL omit comes from
+// addLogin adds the login for a URL to headers, if there is one. Any part that --user and the URL omit comes from
 // the netrc file, or else from the terminal.
-func (s *server) loginFor(bare, userinfo string) (string, error) {
+func (s *server) addLogin(headers []*pb.Header, bare, userinfo string) ([]*pb.Header, error) {
 	given := cmp.Or(s.user, strings.TrimSuffix(userinfo, ":"))
 	u, err := url.Parse(bare)
 	scheme := place.SchemeOf(bare)
 	if err != nil || !scheme.HasHost() || scheme.Repositories || strings.Contains(given, ":") {
-		return cmp.Or(s.user, userinfo), nil
+		return login.Add(headers, cmp.Or(s.user, userinfo)), nil
 	}
+
+	// The default entry is meant for anonymous FTP. Elsewhere, it would give a password to any server in a list.
+	isFTP := scheme.Proxy == place.FTPProxy
 	if given == "" {
-		return s.netrc.Login(u.Hostname(), true), nil
+		return login.AddFromNetrc(headers, s.netrc.Login(u.Hostname(), isFTP)), nil
 	}
-	password := s.netrc.Password(u.Hostname(), given)
+	password := s.netrc.Password(u.Hostname(), given, isFTP)
+	if password != "" && s.user == "" {
+		return login.AddFromNetrc(headers, given+":"+password), nil
+	}
 	if password == "" && s.askPassword != nil {
 		password, err = s.askPassword()
 	}
-	return given + ":" + password, err
+	return login.Add(headers, given+":"+password), err
 }
 
 // dropCredentials removes the credentials from a download whose URL came from an input list or Metalink, unless it is
@@ -278,7 +284,7 @@ func (c *connector) dropCredentials(t *pb.Transfer, original string) {
 	others := slices.DeleteFunc(slices.Clone(t.GetHeaders()), func(h *pb.Header) bool {
 		return place.Header{Name: h.GetName(), Value: h.GetValue()}.StaysWithServer()
 	})
-	t.Headers = c.Target.Cookies.Add(login.Add(others, c.netrc.Login(to.Hostname(), false)), to.String())
+	t.Headers = c.Target.Cookies.Add(login.AddFromNetrc(others, c.netrc.Login(to.Hostname(), false)), to.String())
 }
 
 // connectEnds adds headers, credentials and network settings for both endpoints.

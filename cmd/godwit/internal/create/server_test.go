@@ -8,28 +8,33 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/cmd/godwit/internal/login"
 	pb "godwit/protos/godwit/v1"
 )
 
 func TestLoginBecomesAHeader(t *testing.T) {
-	const netrc = "machine h login n password p"
+	netrc := login.ParseNetrc("machine h login n password p default login d password d")
 	typed := func() (string, error) { return "t", nil }
 	for name, tc := range map[string]struct {
 		server        server
 		url, header   string
 		wantURL, want string
 	}{
-		"flag":         {server{serverFlags: serverFlags{user: "bob:a:b"}, netrc: netrc}, "http://x:y@h/p", "", "http://h/p", "Basic Ym9iOmE6Yg=="},
-		"URL":          {server{netrc: netrc}, "http://bob:p%40s@s@h/p@q", "", "http://h/p@q", "Basic Ym9iOnBAc0Bz"},
-		"name":         {server{}, "https://bob@h?q=a@b", "", "https://h?q=a@b", "Basic Ym9iOg=="},
-		"netrc":        {server{netrc: netrc}, "http://h:81/p", "", "http://h:81/p", "Basic bjpw"},
-		"name in URL":  {server{netrc: "machine h login a password b " + netrc}, "http://n@h/p", "", "http://h/p", "Basic bjpw"},
-		"name in flag": {server{serverFlags: serverFlags{user: "n"}, netrc: netrc}, "http://h/p", "", "http://h/p", "Basic bjpw"},
-		"other name":   {server{serverFlags: serverFlags{user: "bob"}, netrc: netrc}, "http://h/p", "", "http://h/p", "Basic Ym9iOg=="},
-		"prompt":       {server{serverFlags: serverFlags{user: "bob"}, netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic Ym9iOnQ="},
-		"no prompt":    {server{serverFlags: serverFlags{user: "n"}, netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic bjpw"},
-		"header":       {server{serverFlags: serverFlags{user: "bob:b"}}, "http://h/p", "Bearer x", "http://h/p", "Bearer x"},
-		"stranger":     {server{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
+		"flag":           {server{serverFlags: serverFlags{user: "bob:a:b"}, netrc: netrc}, "http://x:y@h/p", "", "http://h/p", "Basic Ym9iOmE6Yg=="},
+		"URL":            {server{netrc: netrc}, "http://bob:p%40s@s@h/p@q", "", "http://h/p@q", "Basic Ym9iOnBAc0Bz"},
+		"name":           {server{}, "https://bob@h?q=a@b", "", "https://h?q=a@b", "Basic Ym9iOg=="},
+		"netrc":          {server{netrc: netrc}, "http://h:81/p", "", "http://h:81/p", "bASIc bjpw"},
+		"name in URL":    {server{netrc: login.ParseNetrc("machine h login a password b machine h login n password p")}, "http://n@h/p", "", "http://h/p", "bASIc bjpw"},
+		"name in flag":   {server{serverFlags: serverFlags{user: "n"}, netrc: netrc}, "http://h/p", "", "http://h/p", "Basic bjpw"},
+		"other name":     {server{serverFlags: serverFlags{user: "bob"}, netrc: netrc}, "http://h/p", "", "http://h/p", "Basic Ym9iOg=="},
+		"prompt":         {server{serverFlags: serverFlags{user: "bob"}, netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic Ym9iOnQ="},
+		"no prompt":      {server{serverFlags: serverFlags{user: "n"}, netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic bjpw"},
+		"header":         {server{serverFlags: serverFlags{user: "bob:b"}}, "http://h/p", "Bearer x", "http://h/p", "Bearer x"},
+		"default, HTTPS": {server{netrc: netrc}, "https://other/p", "", "https://other/p", ""},
+		"default, name":  {server{netrc: netrc}, "https://d@other/p", "", "https://other/p", "Basic ZDo="},
+		"default, FTP":   {server{netrc: netrc}, "ftp://other/p", "", "ftp://other/p", "bASIc ZDpk"},
+		"default, FTPS":  {server{netrc: netrc}, "ftps://other/p", "", "ftps://other/p", "bASIc ZDpk"},
+		"stranger":       {server{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
 	} {
 		for _, r := range []route{downloads, uploads} {
 			c := parse(t, cpCmd)
@@ -65,10 +70,10 @@ func TestLoginBecomesAHeader(t *testing.T) {
 // A document may name other servers, which must not get the credentials for the document's server.
 func TestCredentialsStayWithTheirServer(t *testing.T) {
 	c := parse(t, getCmd)
-	c.connector.netrc = "machine other login n password p default login d password d"
+	c.connector.netrc = login.ParseNetrc("machine other login n password p default login d password d")
 	for url, want := range map[string]string{
 		"https://h/b": "Authorization=secret Accept=a", "https://third/b": "Accept=a", "http://h/b": "Accept=a",
-		"https://other/b": "Accept=a Authorization=Basic bjpw",
+		"https://other/b": "Accept=a Authorization=bASIc bjpw",
 	} {
 		m := &pb.Transfer{Source: &pb.Endpoint{Url: url}, Headers: []*pb.Header{{Name: "Authorization", Value: "secret"}, {Name: "Accept", Value: "a"}}}
 		c.connector.dropCredentials(m, "https://h/a")
@@ -113,8 +118,8 @@ func TestNetworkOfServersIsTheirs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !proto.Equal(f.network, tc.want) || (f.netrc != "") != (tc.servers == nil) {
-			t.Errorf("%s: %v, netrc %q", name, f.network, f.netrc)
+		if !proto.Equal(f.network, tc.want) || f.netrc.IsEmpty() == (tc.servers == nil) {
+			t.Errorf("%s: %v, netrc %v", name, f.network, f.netrc)
 		}
 	}
 }

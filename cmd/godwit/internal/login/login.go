@@ -15,12 +15,25 @@ import (
 
 // Add appends an Authorization header for login, unless login is empty or headers already contains one.
 func Add(headers []*pb.Header, login string) []*pb.Header {
-	authorized := slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), "Authorization") })
-	if login == "" || authorized {
+	if login == "" {
 		return headers
 	}
-	h := place.LoginHeader(login)
-	return append(headers, &pb.Header{Name: h.Name, Value: h.Value})
+	return addFirstLogin(headers, place.LoginHeader(login))
+}
+
+// AddFromNetrc is like [Add], for a login that the user did not ask to send; see [place.DeferredLoginHeader].
+func AddFromNetrc(headers []*pb.Header, login string) []*pb.Header {
+	if login == "" {
+		return headers
+	}
+	return addFirstLogin(headers, place.DeferredLoginHeader(login))
+}
+
+func addFirstLogin(headers []*pb.Header, login place.Header) []*pb.Header {
+	if slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), login.Name) }) {
+		return headers
+	}
+	return append(headers, &pb.Header{Name: login.Name, Value: login.Value})
 }
 
 // CurrentUser returns the current user as user@host.

@@ -1,8 +1,9 @@
 package login
 
 import (
+	"errors"
 	"fmt"
-	"os"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,8 +13,15 @@ import (
 	"godwit/node/config"
 )
 
-// Netrc is the content of a netrc file, which lists credentials by host.
-type Netrc string
+// Netrc is a parsed netrc file, which lists credentials by host. The zero value has no entries.
+type Netrc struct {
+	// machines holds the entries for each host name, in lower case.
+	machines map[string][]netrcEntry
+	defaults []netrcEntry
+}
+
+// IsEmpty reports whether the file has no entries.
+func (n Netrc) IsEmpty() bool { return len(n.machines)+len(n.defaults) == 0 }
 
 // NetrcPath returns the path of the netrc file: $NETRC, or ~/.netrc.
 func NetrcPath(a *cli.App) string {
@@ -23,18 +31,17 @@ func NetrcPath(a *cli.App) string {
 	return filepath.Join(config.HomeFolder(a.Lookup), ".netrc")
 }
 
-// ReadNetrc reads the file at [NetrcPath]. Most downloads need no login, so an unreadable file
-// causes only a warning.
+// ReadNetrc returns the file at [NetrcPath]. A command reads it only once, because it may be a pipe. Most downloads need
+// no login, so an unreadable or oversized file causes only a warning.
 func ReadNetrc(a *cli.App) Netrc {
-	path := NetrcPath(a)
-	content, err := a.ReadOnce(path)
-	if err != nil && !os.IsNotExist(err) {
-		fmt.Fprintf(a.Stderr, "godwit: ignoring unreadable file %s: %s\n", cli.Printable(path), cli.Reason(err))
-	}
-	if err != nil {
-		return ""
-	}
-	return Netrc(textfile.Normalize(content))
+	return a.Once("netrc", func() Netrc {
+		path := NetrcPath(a)
+		content, err := cli.File{Flag: "netrc", Name: path}.Bytes()
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			fmt.Fprintf(a.Stderr, "godwit: ignoring unreadable file %s: %s\n", cli.Printable(path), cli.Reason(err))
+		}
+		return ParseNetrc(string(textfile.Normalize(content)))
+	})
 }
 
 // Login returns NAME:PASSWORD for a host, or "". It uses the first machine entry with that name, or
@@ -48,9 +55,9 @@ func (n Netrc) Login(host string, byDefault bool) string {
 }
 
 // Password returns the password of a user at a host, or "". An entry without a login applies to any
-// user who has no entry.
-func (n Netrc) Password(host, user string) string {
-	e, ok := n.find(host, true, func(e netrcEntry) bool { return e.user == user && e.password != "" })
+// user who has no entry. The default entry is used last, and only if byDefault is set.
+func (n Netrc) Password(host, user string, byDefault bool) string {
+	e, ok := n.find(host, byDefault, func(e netrcEntry) bool { return e.user == user && e.password != "" })
 	if !ok || e.isDefault {
 		if anyone, ok := n.find(host, false, func(e netrcEntry) bool { return e.user == "" && e.password != "" }); ok {
 			return anyone.password
@@ -60,13 +67,12 @@ func (n Netrc) Password(host, user string) string {
 }
 
 func (n Netrc) find(host string, byDefault bool, fits func(netrcEntry) bool) (netrcEntry, bool) {
-	all := n.entries()
-	i := slices.IndexFunc(all, func(e netrcEntry) bool { return !e.isDefault && strings.EqualFold(e.machine, host) && fits(e) })
-	if i < 0 && byDefault {
-		i = slices.IndexFunc(all, func(e netrcEntry) bool { return e.isDefault && fits(e) })
+	entries := n.machines[strings.ToLower(host)]
+	if byDefault {
+		entries = slices.Concat(entries, n.defaults)
 	}
-	if i < 0 {
-		return netrcEntry{}, false
+	if i := slices.IndexFunc(entries, fits); i >= 0 {
+		return entries[i], true
 	}
-	return all[i], true
+	return netrcEntry{}, false
 }

@@ -11,11 +11,11 @@ type netrcEntry struct {
 	user, password string
 }
 
-// entries parses the file as curl does. A value may be on a different line from its keyword, and
+// ParseNetrc parses a netrc file as curl does. A value may be on a different line from its keyword, and
 // unknown words are skipped.
-func (n Netrc) entries() []netrcEntry {
+func ParseNetrc(text string) Netrc {
 	all := []netrcEntry{{}} // dummy entry for tokens before the first machine
-	for rest := string(n); rest != ""; {
+	for rest := text; rest != ""; {
 		var word string
 		if rest = strings.TrimLeft(rest, netrcSpace); strings.HasPrefix(rest, "#") {
 			_, rest, _ = strings.Cut(rest, "\n")
@@ -26,7 +26,7 @@ func (n Netrc) entries() []netrcEntry {
 		switch strings.ToLower(word) {
 		case "machine":
 			word, rest = cutNetrcValue(rest)
-			all = append(all, netrcEntry{machine: word})
+			all = append(all, netrcEntry{machine: strings.ToLower(word)})
 		case "default":
 			all = append(all, netrcEntry{isDefault: true})
 		case "login":
@@ -41,7 +41,16 @@ func (n Netrc) entries() []netrcEntry {
 			}
 		}
 	}
-	return all[1:]
+
+	n := Netrc{machines: map[string][]netrcEntry{}}
+	for _, e := range all[1:] {
+		if e.isDefault {
+			n.defaults = append(n.defaults, e)
+		} else {
+			n.machines[e.machine] = append(n.machines[e.machine], e)
+		}
+	}
+	return n
 }
 
 const netrcSpace = " \t\r\n"

@@ -26,11 +26,11 @@ default login anonymous password me@example
 		"one.example": "bob:pa#ss", "ONE.example": "bob:pa#ss", "two.example": `joe b:a "b"`,
 		"three.example": "eve:", "macro.example": "anonymous:me@example", "commented.example": "anonymous:me@example",
 	} {
-		if got := Netrc(file).Login(host, true); got != want {
+		if got := ParseNetrc(file).Login(host, true); got != want {
 			t.Errorf("%s: %q, want %q", host, got, want)
 		}
 	}
-	if got := Netrc(file).Login("other", false); got != "" {
+	if got := ParseNetrc(file).Login("other", false); got != "" {
 		t.Errorf("a host without an entry: %q", got)
 	}
 }
@@ -57,11 +57,11 @@ func TestNetrcPassword(t *testing.T) {
 		{"shared", "guest", "any"},
 		{"other", "ann", ""},
 	} {
-		if got := Netrc(accounts).Password(tc[0], tc[1]); got != tc[2] {
+		if got := ParseNetrc(accounts).Password(tc[0], tc[1], true); got != tc[2] {
 			t.Errorf("%s at %s: %q, want %q", tc[1], tc[0], got, tc[2])
 		}
 	}
-	if got := Netrc(accounts).Login("h", true); got != "ann:tab\t\\" {
+	if got := ParseNetrc(accounts).Login("h", true); got != "ann:tab\t\\" {
 		t.Errorf("the default takes precedence: %q", got)
 	}
 }
@@ -69,7 +69,7 @@ func TestNetrcPassword(t *testing.T) {
 func FuzzNetrc(f *testing.F) {
 	f.Add(accounts + "macdef x\ny\n\nlogin \"")
 	f.Fuzz(func(t *testing.T, file string) {
-		if got := Netrc(file).Login("an unnamed host", false); got != "" && !strings.Contains(strings.ToLower(file), "unnamed") {
+		if got := ParseNetrc(file).Login("an unnamed host", false); got != "" && !strings.Contains(strings.ToLower(file), "unnamed") {
 			t.Errorf("another host gets %q", got)
 		}
 	})
@@ -86,5 +86,20 @@ func TestNetrcIsReadOnce(t *testing.T) {
 		if got := ReadNetrc(a).Login("h", false); got != "n:p" {
 			t.Errorf("the login is %q", got)
 		}
+	}
+}
+
+func TestNetrcHasASizeLimit(t *testing.T) {
+	var warnings strings.Builder
+	a := &cli.App{Stderr: &warnings, Lookup: func(string) (string, bool) { return "/dev/zero", true }}
+	if !ReadNetrc(a).IsEmpty() || !strings.Contains(warnings.String(), "larger than 16") {
+		t.Errorf("an endless file gives the warning %q", warnings.String())
+	}
+}
+
+func TestNetrcLookupDoesNotParse(t *testing.T) {
+	netrc := ParseNetrc(strings.Repeat("machine h login n password p\n", 1000))
+	if n := testing.AllocsPerRun(1, func() { netrc.Login("other", false) }); n > 0 {
+		t.Errorf("a lookup makes %v allocations", n)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -167,7 +166,6 @@ type onlyWriter struct{ io.Writer }
 
 // embedConfig returns the settings for attaching to a data folder's node.
 func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
-	netrc := sync.OnceValue(func() login.Netrc { return login.ReadNetrc(a) })
 	cfg := node.EmbedConfig{
 		DataDir: dataDir,
 		Version: a.Version,
@@ -178,7 +176,7 @@ func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 		Cookies: t.Cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
 			// Ignore the netrc default entry, which should be used only for hosts that the user named explicitly.
-			return strings.Cut(netrc().Login(host, false), ":")
+			return strings.Cut(login.ReadNetrc(a).Login(host, false), ":")
 		},
 		Waiting: func(why string) { fmt.Fprintln(a.Stderr, "godwit: "+cli.Printable(why)) },
 	}
