@@ -92,7 +92,7 @@ install_servers() {
 		'/usr/lib/*/libsodium.so.23:libsodium23' # for Pure-FTPd
 		'/usr/lib/postgresql/*/bin/initdb:postgresql' pgbouncer:pgbouncer promtool:prometheus chromium:chromium docker:docker.io
 		ip:iproute2 nft:nftables strace:strace ffprobe:ffmpeg busybox:busybox-static script:bsdutils
-		gpg:gpg gpg-agent:gpg-agent mandoc:mandoc
+		gpg:gpg gpg-agent:gpg-agent mandoc:mandoc zsh:zsh
 		busctl:systemd dbus-daemon:dbus-daemon /usr/lib/python3/dist-packages/dbusmock:python3-dbusmock
 		fusermount3:fuse3 bindfs:bindfs ntfs-3g:ntfs-3g mount.exfat-fuse:exfat-fuse mkfs.exfat:exfatprogs
 	)

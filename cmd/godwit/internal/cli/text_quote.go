@@ -1,12 +1,10 @@
 package cli
 
 import (
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
-	"godwit/internal/lazyregexp"
 	"godwit/transfer/chars"
 	"godwit/transfer/place"
 )
@@ -19,37 +17,6 @@ func SameCommand(args []string) string {
 	}
 	return "godwit " + QuoteAll(args)
 }
-
-// secretShorthand matches -H, -F, -b, -u and -x, also after other short flags, as in -qu.
-var secretShorthand = lazyregexp.New(`^-[A-Za-z]*[HFbux]`)
-
-// mayBeSecret reports whether an argument can carry a credential: headers, cookies, bodies, form parts, logins,
-// proxies, resolvers, and URLs with a query or userinfo.
-func mayBeSecret(arg string) bool {
-	name, _, _ := strings.Cut(arg, "=")
-	name = strings.NewReplacer("--source-", "--", "--dest-", "--").Replace(name)
-	if hasWord("--header --s3-header --cookie --data-raw --data-binary --form --user --proxy --resolver", name) ||
-		secretShorthand().MatchString(arg) {
-		return true
-	}
-	value := flagValue(arg)
-	if !strings.Contains(value, "://") {
-		return secretInURL().MatchString(value)
-	}
-	u, err := url.Parse(value)
-	return err != nil || u.User != nil || u.RawQuery != "" || u.Fragment != ""
-}
-
-// flagValue returns the value of "--name=value", and other arguments unchanged.
-func flagValue(arg string) string {
-	if _, value, found := strings.Cut(arg, "="); found && strings.HasPrefix(arg, "--") {
-		return value
-	}
-	return arg
-}
-
-// secretInURL matches a URL with a password or a query, even if it has no scheme.
-var secretInURL = lazyregexp.New(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
 
 // maskArguments redacts passwords and queries from any arguments that appear in message. All arguments are checked,
 // because a user may put a URL in place of a command, a file or a number.
@@ -68,7 +35,7 @@ func maskArguments(message string, args []string) string {
 	return message
 }
 
-// QuoteAll quotes arguments so that a POSIX shell parses them back unchanged.
+// QuoteAll quotes arguments with [Quote] and joins them.
 func QuoteAll(args []string) string {
 	quoted := make([]string, len(args))
 	for i, arg := range args {
@@ -77,10 +44,5 @@ func QuoteAll(args []string) string {
 	return strings.Join(quoted, " ")
 }
 
-// Quote quotes an argument as one word for a POSIX shell.
-func Quote(arg string) string {
-	if arg != "" && chars.Only(arg, "%+,-./:=@_") {
-		return arg
-	}
-	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-}
+// Quote quotes an argument of a suggested command; see [chars.ShellQuote].
+func Quote(arg string) string { return chars.ShellQuote(arg) }

@@ -2,14 +2,8 @@ package cli
 
 import (
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
-
-	"pgregory.net/rapid"
-
-	_ "godwit/internal/seedtest"
-	"godwit/internal/speedtest"
 )
 
 func TestSameCommandKeepsSecrets(t *testing.T) {
@@ -23,7 +17,7 @@ func TestSameCommandKeepsSecrets(t *testing.T) {
 		{"get", "http://h/x", "--proxy", "bob:sesame@proxy"},
 		{"get", "http://u:sesame@h/x"},
 		{"get", "--mirror=http://h/x?sesame", "http://h/x"},
-		{"get", "http://h/%zz:sesame"},
+		{"get", "http://bob:%zz:sesame@h/"},
 		{"get", "http://h/x", "-qu", "bob:sesame"},
 		{"get", "h.example/x?sig=sesame"},
 		{"get", "http://h/x", "--resolver", "https://h/sesame"},
@@ -39,6 +33,9 @@ func TestSameCommandKeepsSecrets(t *testing.T) {
 		if got := SameCommand(args); strings.Contains(got, "sesame") || got == "" {
 			t.Errorf("SameCommand(%q) = %q, want a command without the secret", args, got)
 		}
+		if got := WithoutSecrets(args); strings.Contains(fmt.Sprint(got), "sesame") {
+			t.Errorf("WithoutSecrets(%q) = %q", args, got)
+		}
 	}
 	got := SameCommand([]string{"get", "http://h/it's", "--label", "a=b c"})
 	if want := `godwit get 'http://h/it'\''s' --label 'a=b c'`; got != want {
@@ -46,17 +43,23 @@ func TestSameCommandKeepsSecrets(t *testing.T) {
 	}
 }
 
-// A shell parses quoted arguments back to the same ones.
-func TestQuoteComesBack(t *testing.T) {
-	speedtest.Slow(t)
-	sh, err := exec.LookPath("sh")
-	if err != nil {
-		t.Skip("there is no sh")
-	}
-	words := rapid.SliceOfN(rapid.StringMatching(`[ -~é\n]{0,8}`), 20, 20).Example(1)
-	out, err := exec.Command(sh, "-c", `printf '%s\0' `+QuoteAll(words)).Output()
-	if err != nil || string(out) != strings.Join(words, "\x00")+"\x00" {
-		t.Errorf("%q came back as %q, %v", words, out, err)
+func TestWithoutSecrets(t *testing.T) {
+	for line, want := range map[string]string{
+		"get -u bob:pw http://h/f":                     "get -u  http://h/f",
+		"get -qubob:pw -HKey:pw out":                   "get -qu -H out",
+		"cp --source-user=bob:pw --dest-header K:pw a": "cp --source-user= --dest-header  a",
+		"get --user= out":                              "get --user= out",
+		"get --proxy bob:pw@h -x h --proxy-insecure a": "get --proxy  -x  --proxy-insecure a",
+		"get https://token@h/f?sig=pw#pw":              "get https://h/f",
+		"task set a --webhook https://h/pw":            "task set a --webhook ",
+		"transfer set a --append-header Key:pw":        "transfer set a --append-header ",
+		"serve --state-store=postgres://u:pw@h/db":     "serve --state-store=postgres://h/db",
+		"serve --state-store postgres://h/?password=p": "serve --state-store postgres://h/",
+		"sync -q /a/what?x=1 s3://b/k --data-dir /d@e": "sync -q /a/what?x=1 s3://b/k --data-dir /d@e",
+	} {
+		if got := strings.Join(WithoutSecrets(strings.Fields(line)), " "); got != want {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
 	}
 }
 

@@ -8,7 +8,10 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
+	"unsafe"
 
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/internal/subprocess"
 	"godwit/node"
 	"godwit/transfer/place"
@@ -24,6 +27,7 @@ func init() {
 
 // Main prepares the process, runs its command line, and exits.
 func Main() {
+	hideSecrets()
 	postponeCollection()
 	limitHeap()
 	addProcessors()
@@ -37,6 +41,19 @@ func Main() {
 		subprocess.ReapOrphans()
 	}
 	run()
+}
+
+// hideSecrets removes secrets from the process list. The strings in os.Args point to the memory that the kernel shows to
+// other users, so hideSecrets replaces them with copies and overwrites that memory.
+func hideSecrets() {
+	for i, shown := range cli.WithoutSecrets(os.Args) {
+		original := os.Args[i]
+		if shown == original {
+			continue
+		}
+		os.Args[i] = strings.Clone(original)
+		copy(unsafe.Slice(unsafe.StringData(original), len(original)), shown+strings.Repeat(" ", len(original)))
+	}
 }
 
 // postponeCollection raises the threshold for the first garbage collection from 4 to 16 MiB. Most commands exit before
