@@ -122,7 +122,7 @@ func (m *member) warnOfMembers() {
 	excused := m.self.Role.Draining || m.self.Role.Cordoned
 	var err error
 	if excused && !slices.ContainsFunc(others, func(other actors.Member) bool { return !other.Draining && !other.Cordoned }) {
-		err = fmt.Errorf("cannot start jobs while all running nodes are drained or cordoned: run 'godwit node uncordon %s'", n.cfg.Name)
+		err = fmt.Errorf("cannot start jobs while all running nodes are drained or cordoned; run 'godwit node uncordon %s'", n.cfg.Name)
 	}
 	n.warn(warnDrained, err)
 }

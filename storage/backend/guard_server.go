@@ -47,7 +47,7 @@ func (g Guard) adviseOfHostKey(r *remote.Remote, err error) *errcode.Error {
 		command += " --secret-file FILE"
 	}
 	e := *AsError(err)
-	e.Message = "unknown host key. If the server's operator confirms the fingerprint " + unknown.Fingerprint + ", run '" + command + "'"
+	e.Message = "unknown host key; if the server's operator confirms the fingerprint " + unknown.Fingerprint + ", run '" + command + "'"
 	return &e
 }
 

@@ -63,6 +63,12 @@ func WithoutAdvice(message string) string {
 	return message
 }
 
+// CutAdvice returns a message without its hint, and the hint or "".
+func CutAdvice(message string) (description, hint string) {
+	description = WithoutAdvice(message)
+	return description, strings.TrimPrefix(message[len(description):], adviceMark)
+}
+
 // semicolon matches adviceMark. It also captures the start of the next word if the semicolon appears to be part of a
 // file name, as in "Smith; Jones.txt" or "a; b.txt". This works because a hint never starts with a capitalized word, a
 // non-ASCII word or a file name.

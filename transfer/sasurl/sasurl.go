@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/transfer/chars"
 	"godwit/transfer/place"
 )
 
@@ -82,6 +83,6 @@ func (u URL) Advice() string {
 	if u.Container != "" {
 		root += url.PathEscape(u.Container) + "/"
 	}
-	return fmt.Sprintf("save the URL to FILE, run \"godwit remote create azure '%s' --secret-file FILE\", and use %q instead of the URL",
-		root, "azure:"+u.Path)
+	return fmt.Sprintf("save the URL to FILE, run \"godwit remote create azure %s --secret-file FILE\", and use %q instead of the URL",
+		chars.ShellQuote(root), "azure:"+u.Path)
 }

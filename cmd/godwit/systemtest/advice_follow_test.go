@@ -317,3 +317,29 @@ func TestAdviceForSlips(t *testing.T) {
 		}
 	}
 }
+
+// A hint of a node or an error code reaches the same data folder, but a name that looks like a hint stays as it is.
+func TestOnlyHintsGetTheTargetFlags(t *testing.T) {
+	w := newCopyWorld(t)
+	web := site(t, http.NotFound)
+	flags := " --data-dir " + w.data
+	w.godwit(t, 0, "sync", "create", "a", web+"/", "copy")
+	for command, want := range map[string]string{
+		"transfer show b": "'godwit transfer ls" + flags + "'",
+		"sync report a":   "'godwit sync show a" + flags + "'",
+	} {
+		var out lockedBuffer
+		run(t.Context(), strings.Fields(command+flags), http.NoBody, &out, &out)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%s: want %q in:\n%s", command, want, out.String())
+		}
+	}
+	for _, name := range []string{"x: godwit transfer rm y", "x; see 'godwit transfer rm y'"} {
+		mustWrite(t, name, "taken")
+		var out lockedBuffer
+		run(t.Context(), []string{"get", web + "/g", name, "--data-dir", w.data}, http.NoBody, &out, &out)
+		if !strings.Contains(out.String(), name) || strings.Contains(out.String(), "rm y"+flags) {
+			t.Errorf("the name %q was changed:\n%s", name, out.String())
+		}
+	}
+}

@@ -31,7 +31,7 @@ func TestPastedSASURL(t *testing.T) {
 		return
 	}
 	const query = "?sv=2022-11-02&sr=c&sp=rwdl&sig=hidden"
-	const command = `godwit remote create azure 'az://bucket/' --secret-file FILE", and use "azure:in/"`
+	const command = `godwit remote create azure az://bucket/ --secret-file FILE", and use "azure:in/"`
 	w := newCopyWorld(t)
 	fake := azuretest.Start(t, "bucket")
 	folder := fake.Endpoint + "/bucket/in/" + query

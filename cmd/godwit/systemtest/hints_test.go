@@ -73,7 +73,7 @@ func TestHintsNameOnlyWhatTheCommandAccepts(t *testing.T) {
 		if wrongCommand(root, []string{name}) == "" {
 			t.Errorf("there is a hint for %s, which is a command", name)
 		}
-		checkAdvice(t, root, cli.UnknownCommand(root, name).Error())
+		checkAdvice(t, root, new(cli.App).UnknownCommand(root, name).Error())
 	}
 }
 

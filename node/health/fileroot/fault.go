@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"strings"
 	"syscall"
+
+	"godwit/transfer/chars"
 )
 
 // errCopy indicates that a folder contains the root's marker file but is not the same folder that the other nodes use.
@@ -58,7 +60,7 @@ func howToAccept(path, id string) string {
 	if !strings.HasPrefix(id, inodePrefix) {
 		id = acceptID
 	}
-	return "; only if this one is correct, run there: godwit cp --server= /etc/group " + folder(path).marker(id)
+	return "; only if this one is correct, run there: godwit cp --server= /etc/group " + chars.ShellQuote(folder(path).marker(id))
 }
 
 // severity ranks a fault so that nodes can compare the health of their file roots: 0 for no fault, 1 for a read-only

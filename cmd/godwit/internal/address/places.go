@@ -30,6 +30,7 @@ type Places struct {
 	// is never sent to an S3 server.
 	TypedEndpoint, TypedProfile bool
 
+	app *cli.App
 	get func(name string) (*pb.Remote, error)
 	// known caches remote lookups by name. The value is nil if no such remote exists.
 	known map[string]*pb.Remote
@@ -38,6 +39,7 @@ type Places struct {
 // Connect enables remote lookups. The session is opened lazily, when a location may refer to a remote. The caller must
 // call the returned function when the command finishes.
 func (p *Places) Connect(ctx context.Context, a *cli.App, t *session.Target) (leave func()) {
+	p.app = a
 	p.known = map[string]*pb.Remote{}
 	p.get = func(name string) (*pb.Remote, error) {
 		s, err := t.Session(ctx, a)
@@ -88,11 +90,11 @@ func (p *Places) Check(place string) error {
 	if r, err := p.lookup(name); r != nil || err != nil {
 		return err
 	}
-	local := "./" + cli.Printable(place)
+	local := cli.Quote("./" + place)
 	if strings.Contains(place, "@") { // the text may be USER:PASSWORD@HOST
 		local = "a ./ prefix"
 	}
-	return cli.WithAdvice(remote.NotFound(name), "See 'godwit remote ls'. Use "+local+" for a local file or folder, or USER@HOST:PATH for SFTP.")
+	return cli.WithAdvice(remote.NotFound(name), "See '"+p.app.CommandLine("remote", "ls")+"'. Use "+local+" for a local file or folder, or USER@HOST:PATH for SFTP.")
 }
 
 // Resolve converts NAME:PATH to an endpoint with a URL and a remote. Any other location is used unchanged as the
@@ -127,7 +129,7 @@ func (p *Places) Names(place string) bool {
 // Advise adds a hint to err if place looks like NAME:PATH but no such remote exists.
 func (p *Places) Advise(err error, place string) error {
 	if name, _, ok := remote.Cut(place); ok && err != nil && !p.Names(place) {
-		return cli.WithAdvice(err, "There is no remote named "+name+"; see 'godwit remote ls'. For a URL, include the scheme.")
+		return cli.WithAdvice(err, "There is no remote named "+name+"; see '"+p.app.CommandLine("remote", "ls")+"'. For a URL, include the scheme.")
 	}
 	return err
 }

@@ -16,7 +16,7 @@ const bindingExample = "  godwit binding create -n ml --issuer k8s --subject 'sy
 
 // NewBinding returns the "binding" command.
 func NewBinding(a *cli.App) *cobra.Command {
-	return cli.Group("binding", "Grant roles to OIDC and Kubernetes tokens", bindingExample+"\n  godwit binding ls",
+	return a.Group("binding", "Grant roles to OIDC and Kubernetes tokens", bindingExample+"\n  godwit binding ls",
 		newBindingCreate(a), newBindingLs(a),
 		session.NewClusterVerb(a, session.Removal("rm ID", "Remove a binding", "  godwit binding rm 3f9c1a7e52b0",
 			&pb.DeleteBindingResponse{}, (*session.Session).DeleteBinding)),

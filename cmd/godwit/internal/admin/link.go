@@ -16,7 +16,7 @@ import (
 
 // NewLink returns the "link" command, which manages network links.
 func NewLink(a *cli.App) *cobra.Command {
-	return cli.Group("link", "List network links and override their schedules",
+	return a.Group("link", "List network links and override their schedules",
 		`  godwit link ls --server http://127.0.0.1:7480
   godwit link open lte --for 2h
   godwit link close lte`,

@@ -16,7 +16,7 @@ import (
 
 // NewNamespace returns the "namespace" command.
 func NewNamespace(a *cli.App) *cobra.Command {
-	return cli.Group("namespace", "Manage namespaces, which isolate teams on a shared server",
+	return a.Group("namespace", "Manage namespaces, which isolate teams on a shared server",
 		"  godwit namespace create ml --root /srv/ml --weight 2\n  godwit namespace ls",
 		newNamespaceCreate(a), newNamespaceLs(a),
 		session.NewClusterVerb(a, session.Verb[*pb.Namespace]{

@@ -15,7 +15,7 @@ import (
 
 // NewNode returns the "node" command, which manages cluster nodes.
 func NewNode(a *cli.App) *cobra.Command {
-	return cli.Group("node", "List, inspect, drain, cordon and remove cluster nodes",
+	return a.Group("node", "List, inspect, drain, cordon and remove cluster nodes",
 		`  godwit node ls --server http://127.0.0.1:7480
   godwit node show n1
   godwit node drain n1 --server http://10.0.0.1:7480,http://10.0.0.2:7480

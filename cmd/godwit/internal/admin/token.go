@@ -37,7 +37,7 @@ func addRole(cmd *cobra.Command) *string {
 
 // NewToken returns the "token" command.
 func NewToken(a *cli.App) *cobra.Command {
-	return cli.Group("token", "Create and revoke API tokens with roles",
+	return a.Group("token", "Create and revoke API tokens with roles",
 		"  godwit token create ci -n ml --role writer --expires 90d > ci.token\n  godwit token revoke ci -n ml",
 		newTokenCreate(a), newTokenLs(a),
 		session.NewClusterVerb(a, session.Verb[string]{

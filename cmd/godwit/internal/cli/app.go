@@ -72,7 +72,8 @@ func (a *App) Once[T any](key string, load func() T) T {
 
 // Warn prints a warning on standard error.
 func (a *App) Warn(text string) {
-	fmt.Fprintln(a.Stderr, "godwit: warning: "+Printable(a.WithTarget(text)))
+	fmt.Fprintln(a.Stderr, "godwit: warning: "+Printable(text))
+	a.printHint(a.TargetNote(text))
 }
 
 // IsTerminal reports whether a stream is a terminal.

@@ -53,7 +53,7 @@ func SimilarCommands(cmd *cobra.Command, word string) []string {
 }
 
 // UnknownCommand returns an unknown-command error that suggests similar commands. rest holds the arguments after word.
-func UnknownCommand(cmd *cobra.Command, word string, rest ...string) error {
+func (a *App) UnknownCommand(cmd *cobra.Command, word string, rest ...string) error {
 	for _, c := range foreignCommands {
 		if !cmd.HasParent() && hasWord(c.names, word) {
 			return Usagef("unknown command %q; %s", word, c.advice)
@@ -79,9 +79,14 @@ func UnknownCommand(cmd *cobra.Command, word string, rest ...string) error {
 	case cmd.Name() == "completion" && slices.Contains([]string{"bash", "zsh", "fish", "powershell"}, word):
 		hint = fmt.Sprintf("for shell completion, use '%s completion-script %s'", cmd.Root().Name(), word)
 	case len(near) > 0:
-		hint = fmt.Sprintf("did you mean '%s'?", strings.Join(near[:min(len(near), maxSuggestions)], "' or '"))
+		hint = a.DidYouMean(near[:min(len(near), maxSuggestions)]...)
 	}
 	return Usagef("unknown command %q; %s", word, hint)
+}
+
+// DidYouMean returns a hint that suggests one of several command lines, which must not contain file names.
+func (a *App) DidYouMean(lines ...string) string {
+	return a.completeHint("did you mean '" + strings.Join(lines, "' or '") + "'?")
 }
 
 // CorrectedCommand returns the command line to suggest for the named subcommand. It includes args only if they consist
@@ -101,7 +106,7 @@ func CorrectedCommand(cmd *cobra.Command, name string, args []string) string {
 }
 
 // Group returns a command that only holds subcommands.
-func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Command {
+func (a *App) Group(use, short string, example string, subs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     use,
 		Short:   short,
@@ -109,7 +114,7 @@ func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Com
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return UnknownCommand(cmd, args[0], args[1:]...)
+				return a.UnknownCommand(cmd, args[0], args[1:]...)
 			}
 			return Usagef("missing command; see '%s --help'", cmd.CommandPath())
 		},

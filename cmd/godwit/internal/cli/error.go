@@ -40,7 +40,9 @@ type Error struct {
 	Message string
 	// Advice tells the user what to do. If it is empty, the default hint for Code is used.
 	Advice string
-	Err    error
+	// Command, if not nil, is the subcommand with which Advice ends; see [App.CommandLine].
+	Command []string
+	Err     error
 }
 
 func (f *Error) Error() string { return f.Message }

@@ -182,7 +182,11 @@ func (a *App) ReportError(err error) int {
 	if a.Format == JSON || asksForJSON(a.Args, a.Lookup) {
 		fmt.Fprintln(a.Stderr, CompactJSON(m))
 	} else {
-		a.printError(m, a.fitAdvice(errcode.Code(m.GetCode()), adviceOf(err, m, a.Args...)), !errors.As(err, new(codelessError)))
+		advice := a.fitAdvice(errcode.Code(m.GetCode()), adviceOf(err, m, a.Args...))
+		if own, ok := errors.AsType[*Error](err); ok && own.Command != nil {
+			advice += " " + a.CommandLine(own.Command...)
+		}
+		a.printError(m, advice, !errors.As(err, new(codelessError)))
 	}
 	if replaced, ok := errors.AsType[*exitError](err); ok {
 		return replaced.exit
@@ -198,14 +202,22 @@ const exitClosedPipe = 141
 
 // printError writes an error as text: message, code, and advice.
 func (a *App) printError(m *pb.Error, advice string, withCode bool) {
-	message := cmp.Or(m.GetMessage(), "failed")
-	fmt.Fprintf(a.Stderr, "godwit: %s", Printable(a.WithTarget(message)))
+	message, advice := a.separateHint(m, advice)
+	fmt.Fprintf(a.Stderr, "godwit: %s", Printable(cmp.Or(message, "failed")))
 	if withCode && m.GetCode() != CodeUsage && m.GetCode() != CodeInterrupted {
 		fmt.Fprintf(a.Stderr, " [%s]", Printable(m.GetCode()))
 	}
 	fmt.Fprintln(a.Stderr)
-	if advice != "" && !strings.Contains(message, advice) {
-		fmt.Fprintf(a.Stderr, "  %s\n", a.WithTarget(advice))
+	a.printHint(a.TargetNote(message))
+	if !strings.Contains(message, advice) {
+		a.printHint(advice)
+	}
+}
+
+// printHint writes the lines of a hint below a message.
+func (a *App) printHint(hint string) {
+	for line := range strings.Lines(hint) {
+		fmt.Fprintf(a.Stderr, "  %s\n", Printable(strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "  ")))
 	}
 }
 

@@ -16,7 +16,7 @@ func (a *App) FlagError(cmd *cobra.Command, err error) error {
 	a.Command = cmd
 	isGroup := !cmd.HasParent() || (cmd.HasSubCommands() && cmd.Use == cmd.Name())
 	if args := cmd.Flags().Args(); isGroup && len(args) > 0 {
-		return UnknownCommand(cmd, args[0], args[1:]...)
+		return a.UnknownCommand(cmd, args[0], args[1:]...)
 	}
 	failed := "" // the flag whose value is missing or invalid
 	var about interface{ GetFlag() *pflag.Flag }

@@ -47,7 +47,7 @@ folders could not be read.`,
   godwit ls --server http://127.0.0.1:7480 /srv/files`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return cli.Usagef("missing folder or URL: godwit ls PLACE; did you mean 'godwit transfer ls'?")
+				return cli.Usagef("missing folder or URL: godwit ls PLACE; %s", a.DidYouMean("godwit transfer ls"))
 			}
 			if len(args) > 1 {
 				return cli.Usagef("ls accepts one argument, got %d; run it once for each, or quote the wildcard: godwit ls 'DIR/*.csv'", len(args))

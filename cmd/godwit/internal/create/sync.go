@@ -42,7 +42,7 @@ failed or folders could not be listed.`,
   godwit sync /srv/out/ s3://backup/out/ --delete --dry-run
   godwit sync create nightly https://example.com/pub/ /srv/mirror/ --cron '0 3 * * *' \
     --server http://127.0.0.1:7480`,
-		Args: checkSyncArguments,
+		Args: func(cmd *cobra.Command, args []string) error { return checkSyncArguments(a, cmd, args) },
 	}
 	c := &syncCommand{command: newCommand(a, syncCmd, cmd)}
 	cmd.RunE = c.handler(func(ctx context.Context, args []string) error {
@@ -118,7 +118,7 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 		m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: c.replace, Run: runNow})
 		if err != nil {
 			if cli.Describe(err).GetCode() == string(errcode.IDConflict) && !c.replace {
-				return cli.WithAdvice(err, "Choose a different name, update the sync with 'godwit sync set "+args[0]+"', or overwrite it with --replace.")
+				return cli.WithAdvice(err, "Choose a different name, update the sync with '"+c.App.CommandLine("sync", "set", args[0])+"', or overwrite it with --replace.")
 			}
 			return err
 		}

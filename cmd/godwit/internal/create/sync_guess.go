@@ -3,7 +3,6 @@ package create
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 
@@ -15,13 +14,13 @@ import (
 
 // checkSyncArguments requires two folder arguments. A single word is treated as a mistyped subcommand only if no folder
 // has that name and it has at least three letters, since shorter words resemble too many commands.
-func checkSyncArguments(cmd *cobra.Command, args []string) error {
+func checkSyncArguments(a *cli.App, cmd *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return cli.Arguments(2, 2)(cmd, args)
 	}
 	word := args[0]
 	if _, err := os.Lstat(word); err != nil && len(word) >= 3 && len(cli.SimilarCommands(cmd, word)) > 0 {
-		return cli.UnknownCommand(cmd, word)
+		return a.UnknownCommand(cmd, word)
 	}
 	return cli.Usagef("missing destination: %s", cmd.UseLine())
 }
@@ -45,7 +44,7 @@ func (c *syncCommand) refuseGuessedCommand(ctx context.Context, word, name strin
 		if word == "retry" {
 			line += " --failed"
 		}
-		hint = fmt.Sprintf("did you mean '%s'?", line)
+		hint = c.App.DidYouMean(line)
 	}
 	return cli.Usagef("unknown command or folder %q; %s", word, hint)
 }

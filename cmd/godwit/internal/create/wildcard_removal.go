@@ -22,8 +22,8 @@ func (m *matcher) removesMatches(ctx context.Context, s *session.Session, folder
 	}
 	named, err := m.isName(ctx, s, folder, w)
 	if named {
-		return false, cli.Usagef("%s is both a file name and a pattern; use '%s' for that file only, or --glob for all matches",
-			cli.Printable(w.Name), cli.Printable(bracketed.Replace(w.Name)))
+		return false, cli.Usagef("%s is both a file name and a pattern; use %s for that file only, or --glob for all matches",
+			cli.Printable(w.Name), cli.Quote(bracketed.Replace(w.Name)))
 	}
 	return err == nil, err
 }

@@ -14,7 +14,7 @@ import (
 
 // NewCompletion returns the "completion" command, which manages completion groups.
 func NewCompletion(a *cli.App) *cobra.Command {
-	return cli.Group("completion", "Trigger a webhook or command when a set of transfers finishes",
+	return a.Group("completion", "Trigger a webhook or command when a set of transfers finishes",
 		`  godwit completion create release --webhook https://ci.example.com/hooks/godwit
   godwit get --completion-group release --detach https://example.com/big.iso s3://bucket/big.iso
   godwit completion enable release

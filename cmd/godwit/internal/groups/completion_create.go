@@ -172,7 +172,8 @@ func (c *completionCommand) run(ctx context.Context, s *session.Session, want *p
 		return err
 	}
 	if client.CompletionEnded(made.GetStatus()) {
-		fmt.Fprintf(c.a.Stderr, "This group has finished and no longer accepts transfers. To replace it, add --again: godwit completion create %s --again …\n", made.GetId())
+		fmt.Fprintf(c.a.Stderr, "This group has finished and no longer accepts transfers. To replace it, add --again: %s …\n",
+			s.CommandLine("completion", "create", made.GetId(), "--again"))
 		return nil
 	}
 	if want.GetWebhook() == nil || want.GetWebhook().GetSecret() != "" || c.a.Format != cli.Table {

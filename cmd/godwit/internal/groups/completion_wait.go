@@ -140,7 +140,7 @@ func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session
 // adviseEnabling prints a hint that an open group must be enabled, unless that happens automatically.
 func adviseEnabling(a *cli.App, g *pb.CompletionGroup) {
 	if g.GetStatus() == pb.CompletionGroup_OPEN && g.GetParent() == "" && autoEnableText(g) == "" && !a.Structured() {
-		fmt.Fprintln(a.Stderr, a.WithTarget("The group accepts members until it is enabled: godwit completion enable "+cli.Quote(g.GetId())))
+		fmt.Fprintln(a.Stderr, "The group accepts members until it is enabled: "+a.CommandLine("completion", "enable", g.GetId()))
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 // NewGroup returns the "group" command, which manages transfer groups.
 func NewGroup(a *cli.App) *cobra.Command {
-	return cli.Group("group", "Manage transfer groups, which control order and concurrency",
+	return a.Group("group", "Manage transfer groups, which control order and concurrency",
 		`  godwit group create nightly --behavior serialized
   godwit get --group nightly --detach https://example.com/big.iso s3://bucket/big.iso
   godwit group move nightly ID --first`,

@@ -19,7 +19,7 @@ import (
 
 // NewTask returns the "task" command.
 func NewTask(a *cli.App) *cobra.Command {
-	return cli.Group("task", "Manage the webhooks and commands triggered by transfers and syncs",
+	return a.Group("task", "Manage the webhooks and commands triggered by transfers and syncs",
 		`  godwit task ls --status dead-letter
   godwit task redeliver ID
   godwit task set ID --webhook https://ci.example.com/hooks/new`,

@@ -23,7 +23,7 @@ import (
 
 // NewWarm returns the "warm" command, which manages warm sets.
 func NewWarm(a *cli.App) *cobra.Command {
-	return cli.Group("warm", "Download a list of URLs on a schedule",
+	return a.Group("warm", "Download a list of URLs on a schedule",
 		`  godwit warm create models --manifest https://example.com/models.txt --to /srv/models --every 6h
   godwit warm show models
   godwit warm run models --wait`,

@@ -45,7 +45,8 @@ func (c clusterStatus) checkDrained() error {
 			return &cli.Error{
 				Code:    string(errcode.ShuttingDown),
 				Message: "cannot run or list jobs: all running nodes are drained",
-				Advice:  "Run 'godwit node uncordon " + n.GetName() + "'.",
+				Advice:  "To accept jobs again:",
+				Command: []string{"node", "uncordon", n.GetName()},
 			}
 		}
 	}

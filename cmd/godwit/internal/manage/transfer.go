@@ -18,7 +18,7 @@ import (
 
 // NewTransfer returns the "transfer" command and its subcommands.
 func NewTransfer(a *cli.App) *cobra.Command {
-	return cli.Group("transfer", "List, watch, pause, resume and cancel transfers",
+	return a.Group("transfer", "List, watch, pause, resume and cancel transfers",
 		`  godwit transfer ls --server http://127.0.0.1:7480   # list transfers and their nodes
   godwit transfer show ID                             # show a transfer's history
   godwit transfer pause ID

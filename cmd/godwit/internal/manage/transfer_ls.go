@@ -73,7 +73,7 @@ func warnOfUnknownNode(ctx context.Context, a *cli.App, s *session.Session, name
 		return
 	}
 	if _, err := s.Node(ctx, name); client.CodeOf(err) == string(errcode.NodeNotFound) {
-		a.Warn(fmt.Sprintf("the cluster has no node named %q; see 'godwit node ls'", name))
+		a.Warn(fmt.Sprintf("the cluster has no node named %q; see '%s'", name, a.CommandLine("node", "ls")))
 	}
 }
 

@@ -75,7 +75,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 		case v.Err == nil && v.Attention != nil:
 			w.a.Warn(v.Name + ": " + progress.ErrorText(v.Attention))
 		case waits && w.resume && !inBackground[t.GetId()]:
-			v.Err = submit.LeftWaiting(v.Attention, "godwit transfer resume "+cli.Quote(t.GetId())+" --detach")
+			v.Err = submit.LeftWaiting(v.Attention, s.CommandLine("transfer", "resume", t.GetId(), "--detach"))
 			if len(ended) > 1 {
 				w.a.Warn(v.Name + ": " + progress.ErrorText(v.Attention))
 			}
@@ -174,7 +174,7 @@ func (w *watchCommand) checkUnattended(ctx context.Context, s *session.Session, 
 	return &cli.Error{
 		Code:    cli.CodeInterrupted,
 		Message: "no process is running " + cli.Counted(len(ids), "transfer", "transfers") + " in this data folder",
-		Advice:  "To resume, run the original command again, or run " + cli.QuoteAll(append([]string{"godwit", "transfer", "resume"}, ids...)),
+		Advice:  "To resume, run the original command again, or run " + s.CommandLine(append([]string{"transfer", "resume"}, ids...)...),
 	}
 }
 

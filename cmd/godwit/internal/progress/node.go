@@ -20,7 +20,11 @@ func NodeWarnings(a *cli.App, n *pb.Node) (texts []string) {
 	names := slices.AppendSeq(slices.Clone(n.GetWarnings()), maps.Keys(details))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		texts = append(texts, a.WithTarget(cmp.Or(details[name], "see the node log for details on warning "+name)))
+		text := cmp.Or(details[name], "see the node log for details on warning "+name)
+		if note := a.TargetNote(text); note != "" {
+			text += ". " + note
+		}
+		texts = append(texts, text)
 	}
 	return texts
 }

@@ -16,7 +16,7 @@ import (
 
 // NewRemote returns the "remote" command.
 func NewRemote(a *cli.App) *cobra.Command {
-	return cli.Group("remote", "Manage named locations and their credentials",
+	return a.Group("remote", "Manage named locations and their credentials",
 		`  godwit remote create lake s3://data/ml/ --endpoint https://s3.example --secret-file lake.key
   godwit get lake:2026/a.bin
   godwit remote import ~/.config/rclone/rclone.conf`,

@@ -12,6 +12,8 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
 )
 
 // importOutcome is the result of importing one section of an rclone configuration.
@@ -57,6 +59,15 @@ func readKeyFile(name string) (string, error) {
 	return readSettingFile("key_file", os.ExpandEnv(name), strings.NewReader(""))
 }
 
+// hostKeyNote explains how to set an SFTP remote's host key, which rclone does not check by default.
+func hostKeyNote(a *cli.App, r *pb.Remote) string {
+	words := []string{"remote", "set", r.GetName(), "--host-key", "FINGERPRINT"}
+	if r.GetSecret() != nil { // changing the host key requires the secret again
+		words = append(words, "--secret-file", "FILE")
+	}
+	return "add the host key to known_hosts, or set it with '" + a.CommandLine(words...) + "'"
+}
+
 func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []importedRemote) error {
 	outcomes := make([]importOutcome, len(found))
 	failed := 0
@@ -64,6 +75,9 @@ func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []
 		outcomes[i] = importOutcome{Section: one.section, Status: "skipped", Notes: one.notes}
 		if one.remote == nil {
 			continue
+		}
+		if place.SchemeOf(one.remote.GetUrl()).SSH {
+			outcomes[i].Notes = append(outcomes[i].Notes, hostKeyNote(a, one.remote))
 		}
 		_, err := s.CreateRemote(ctx, one.remote)
 		switch code := client.CodeOf(err); {
@@ -82,7 +96,7 @@ func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []
 		table := &cli.TextTable{}
 		table.AddTitles("SECTION", "STATUS", "NOTES")
 		for _, o := range outcomes {
-			table.Add(o.Section, o.Status, a.WithTarget(strings.Join(o.Notes, "; ")))
+			table.Add(o.Section, o.Status, strings.Join(o.Notes, "; "))
 		}
 		table.Print(w)
 	})

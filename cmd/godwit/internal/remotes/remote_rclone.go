@@ -99,7 +99,6 @@ func (c rcloneConfig) convert(out *importedRemote) {
 		out.notes = []string{"remote names may contain only letters, digits, hyphens and underscores; rename the section"}
 	default:
 		s.remote.Name = name
-		s.noteHostKey()
 		if name != out.section {
 			s.notes = append(s.notes, "named "+name)
 		}
@@ -313,18 +312,6 @@ func (s *rcloneSection) sftp(readFile fileReader) {
 	default:
 		s.remote.Secret = &pb.RemoteSecret{PrivateKey: key}
 	}
-}
-
-// noteHostKey adds a note on how to set an SFTP remote's host key, which rclone does not check by default.
-func (s *rcloneSection) noteHostKey() {
-	if !place.SchemeOf(s.remote.GetUrl()).SSH {
-		return
-	}
-	command := "godwit remote set " + s.remote.GetName() + " --host-key FINGERPRINT"
-	if s.remote.GetSecret() != nil { // changing the host key requires the secret again
-		command += " --secret-file FILE"
-	}
-	s.notes = append(s.notes, "add the host key to known_hosts, or set it with '"+command+"'")
 }
 
 func checkPrivateKey(key string) error {

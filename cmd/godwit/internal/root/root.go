@@ -59,7 +59,7 @@ run it again to resume. With --detach, transfers continue in the background.`,
 			_, err := fmt.Fprintln(a.Stdout, thisBuild())
 			return err
 		case len(args) > 0:
-			return cli.UnknownCommand(cmd, args[0])
+			return a.UnknownCommand(cmd, args[0])
 		case *manFolder != "":
 			return a.WriteManPages(root, *manFolder)
 		}

@@ -19,7 +19,7 @@ import (
 
 // NewCerts returns the "certs" command, which creates a cluster's certificates and keys.
 func NewCerts(a *cli.App) *cobra.Command {
-	return cli.Group("certs", "Create TLS certificates and keys for a small cluster",
+	return a.Group("certs", "Create TLS certificates and keys for a small cluster",
 		`  godwit certs init certs
   godwit certs node certs n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3
   godwit certs client certs alice`,

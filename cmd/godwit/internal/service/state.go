@@ -18,7 +18,7 @@ import (
 
 // NewState returns the "state" command, which backs up, restores and checks the state store.
 func NewState(a *cli.App) *cobra.Command {
-	return cli.Group("state", "Back up, restore and check the state store, and change its key",
+	return a.Group("state", "Back up, restore and check the state store, and change its key",
 		`  godwit state export backup.tar --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070'
   godwit state import backup.tar --state-store dir:///var/lib/godwit/state
   godwit state fsck --state-store dir:///var/lib/godwit/state --file-root /srv/files`,

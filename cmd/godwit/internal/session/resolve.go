@@ -92,9 +92,9 @@ func (s *Session) matchTransfers(ctx context.Context, action pb.BulkTransfersReq
 	if slices.ContainsFunc(found, func(c candidate) bool { return c.abbreviates(arg) }) {
 		return found, nil
 	}
-	s.notFoundAdvice = "Without a terminal, pass the whole ID; see 'godwit transfer ls'."
+	s.notFoundAdvice = "Without a terminal, pass the whole ID; see '" + s.CommandLine("transfer", "ls") + "'."
 	if found[0].byName {
-		s.notFoundAdvice = fmt.Sprintf("Without a terminal, %s is treated as an ID. To name a file, pass ./%[1]s in its folder, or its full path.", arg)
+		s.notFoundAdvice = fmt.Sprintf("Without a terminal, %s is treated as an ID. To name a file, pass %s in its folder, or its full path.", arg, cli.Quote("./"+arg))
 	}
 	return nil, nil
 }

@@ -34,6 +34,7 @@ type Session struct {
 	*client.Client
 	// Servers are the servers as given by the user; empty for an embedded node.
 	Servers []string
+	app     *cli.App
 	// node and background are nil for a session with servers.
 	node       *embeddedNode
 	background *backgroundWork
@@ -45,6 +46,9 @@ type Session struct {
 	// notFoundAdvice explains why a file name or prefix matched no transfer.
 	notFoundAdvice string
 }
+
+// CommandLine formats a subcommand that uses the same server or data folder; see [cli.App.CommandLine].
+func (s *Session) CommandLine(words ...string) string { return s.app.CommandLine(words...) }
 
 // Embedded reports whether the session uses the node of the data folder instead of a server.
 func (s *Session) Embedded() bool { return s.node != nil }
@@ -92,7 +96,7 @@ func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
 		return nil, err
 	}
 	onTerminal := cli.IsTerminal(a.Stdin) && cli.IsTerminal(a.Stderr)
-	return &Session{Client: c, Servers: t.Servers, exactIDs: !onTerminal}, nil
+	return &Session{Client: c, Servers: t.Servers, app: a, exactIDs: !onTerminal}, nil
 }
 
 func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error) {
@@ -123,7 +127,7 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{Client: c, node: m, background: b}
+	s := &Session{Client: c, app: a, node: m, background: b}
 	if b.work != nil {
 		b.work.HasSecret = background.RemotesWithSecret(ctx, c.Remote)
 	}

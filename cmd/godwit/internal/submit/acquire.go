@@ -323,16 +323,16 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
 		return got, true, nil
 	}
-	return got, false, explainConflict(conflict, got)
+	return got, false, q.explainConflict(conflict, got)
 }
 
 // explainConflict returns the error for a user-specified ID that is already used by t.
-func explainConflict(conflict *pb.Error, t *pb.Transfer) error {
+func (q *acquirer) explainConflict(conflict *pb.Error, t *pb.Transfer) error {
 	e := &cli.Error{Code: conflict.GetCode(), Message: errcode.WithoutAdvice(conflict.GetMessage())}
 	if client.Terminal(t.GetStatus()) {
 		e.Message += "; choose another --id"
 	} else {
-		e.Advice = conflictAdvice(t.GetId())
+		e.Advice = q.conflictAdvice(t.GetId())
 	}
 	return e
 }
@@ -383,17 +383,16 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (acqu
 			Code: string(errcode.IDConflict),
 			Message: fmt.Sprintf(
 				"unfinished transfer %s has different options", t.GetId()),
-			Advice: conflictAdvice(t.GetId()),
+			Advice: q.conflictAdvice(t.GetId()),
 		}
 	}
 	return acquired{transfer: t}, err
 }
 
 // conflictAdvice returns the hint shown when an existing transfer has different options.
-func conflictAdvice(id string) string {
-	id = cli.Quote(id)
-	return fmt.Sprintf("Use the original options, or change the transfer with 'godwit transfer set %s',\n"+
-		"  or delete its partial data with 'godwit transfer cancel %s'.", id, id)
+func (q *acquirer) conflictAdvice(id string) string {
+	return fmt.Sprintf("Use the original options, or change the transfer with '%s',\n  or delete its partial data with '%s'.",
+		q.session.CommandLine("transfer", "set", id), q.session.CommandLine("transfer", "cancel", id))
 }
 
 // resultInPlace reports whether a downloaded file still exists and has the expected size.

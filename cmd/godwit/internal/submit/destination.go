@@ -200,9 +200,10 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	if client.CodeOf(err) == string(errcode.State) {
 		q.waitAndPause(ctx, last)
 		return acquired{}, &cli.Error{
-			Code:    string(errcode.DestBusy),
-			Err:     err,
-			Advice:  fmt.Sprintf("To watch it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then run this command again.", cli.Quote(last.GetId())),
+			Code: string(errcode.DestBusy),
+			Err:  err,
+			Advice: fmt.Sprintf("To watch it: %s; to resume with these options: %s, then run this command again.",
+				q.session.CommandLine("transfer", "watch", last.GetId()), q.session.CommandLine("transfer", "pause", last.GetId())),
 			Message: fmt.Sprintf("transfer %s is already writing to %s with different options", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
 		}
 	}

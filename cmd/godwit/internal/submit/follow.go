@@ -38,10 +38,10 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 	d.Show(t)
 	for next, err := range s.WatchAndResume(ctx, t.GetId()) {
 		if err != nil {
-			return t, cli.StillRunning(withReason(err, t, why), "transfer", "godwit transfer watch "+cli.Quote(t.GetId()))
+			return t, cli.StillRunning(withReason(err, t, why), "transfer", s.CommandLine("transfer", "watch", t.GetId()))
 		}
 		why = lastReason(why, t, next)
-		if waits := repairAdvice(next); waits != "" && waits != repairAdvice(t) {
+		if waits := repairAdvice(s, next); waits != "" && waits != repairAdvice(s, t) {
 			d.Note(waits)
 		}
 		if n := next.GetProgress().GetRestarts(); n > restarts {
@@ -83,14 +83,14 @@ func withReason(err error, t *pb.Transfer, why string) error {
 }
 
 // repairAdvice returns instructions for resuming a transfer that requires user action, or "".
-func repairAdvice(t *pb.Transfer) string {
-	id := cli.Quote(t.GetId())
+func repairAdvice(s *session.Session, t *pb.Transfer) string {
+	resume := s.CommandLine("transfer", "resume", t.GetId())
 	switch {
 	case slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION):
-		return fmt.Sprintf("%s is paused\n  To resume: godwit transfer resume %s", progress.Name(t), id)
+		return fmt.Sprintf("%s is paused\n  To resume: %s", progress.Name(t), resume)
 	case !slices.Contains(t.GetPauseReasons(), pb.Transfer_RECOVERABLE_ERROR):
 		return ""
 	}
-	return fmt.Sprintf("%s is waiting: %s\n  To resume: godwit transfer set %s --url … (or -H …), then godwit transfer resume %s",
-		progress.Name(t), progress.Reason(t), id, id)
+	return fmt.Sprintf("%s is waiting: %s\n  To resume: %s --url … (or -H …), then %s",
+		progress.Name(t), progress.Reason(t), s.CommandLine("transfer", "set", t.GetId()), resume)
 }

@@ -6,6 +6,7 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -16,7 +17,7 @@ func TestRepairAdvice(t *testing.T) {
 		pb.Transfer_RECOVERABLE_ERROR: "To resume: godwit transfer set a --url",
 		pb.Transfer_SYSTEM_POLICY:     "",
 	} {
-		got := repairAdvice(&pb.Transfer{Id: "a", PauseReasons: []pb.Transfer_PauseReason{reason}})
+		got := repairAdvice(&session.Session{}, &pb.Transfer{Id: "a", PauseReasons: []pb.Transfer_PauseReason{reason}})
 		if !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("repairAdvice for %s = %q, want %q", reason, got, want)
 		}

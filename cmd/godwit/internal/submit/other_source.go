@@ -85,7 +85,7 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 	q.awaitPublishing(ctx, last)
 	return &cli.Error{
 		Code:    string(errcode.DestBusy),
-		Advice:  "Choose another destination, or cancel that transfer: godwit transfer cancel " + cli.Quote(last.GetId()),
+		Advice:  "Choose another destination, or cancel that transfer: " + q.session.CommandLine("transfer", "cancel", last.GetId()),
 		Message: fmt.Sprintf("%s is already being downloaded from a different source by transfer %s", cli.ShownPlace(last.GetDestination().GetUrl()), last.GetId()),
 	}
 }

@@ -37,9 +37,9 @@ func TestRepairHintForUntrustedCA(t *testing.T) {
 }
 
 func TestRepairIsPrependedToExistingHint(t *testing.T) {
-	waiting := stillWaiting(&pb.Error{Code: string(errcode.TLSVerify)}, "godwit transfer cancel a")
+	waiting := stillWaiting(&pb.Error{Code: string(errcode.TLSVerify)}, "transfer", "cancel", "a")
 	own, _ := errors.AsType[*cli.Error](Repair{Hint: needsCA}.Explain(nil, waiting))
-	if !strings.Contains(own.Advice, "--cacert FILE") || !strings.Contains(own.Advice, "transfer cancel a") {
+	if !strings.Contains(own.Advice, "--cacert FILE") || !strings.HasSuffix(own.Advice, "To stop it:") {
 		t.Errorf("the advice is %q", own.Advice)
 	}
 }

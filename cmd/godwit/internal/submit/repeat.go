@@ -87,7 +87,7 @@ func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
 		refusal.Advice = "Choose another --id."
 		return refusal
 	case mayFinish, unsafeToInterrupt(t):
-		refusal.Advice = fmt.Sprintf("Wait for it with 'godwit transfer watch %s', then run this command again.", cli.Quote(t.GetId()))
+		refusal.Advice = fmt.Sprintf("Wait for it with '%s', then run this command again.", q.session.CommandLine("transfer", "watch", t.GetId()))
 		return refusal
 	}
 	canceled, err := q.session.Cancel(ctx, t.GetId(), "replaced by the same command after the source changed")

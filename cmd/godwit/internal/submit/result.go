@@ -27,18 +27,19 @@ func TransferResult(t *pb.Transfer) Result {
 		v.Name = progress.Name(t)
 	}
 	if session.WouldHaveFailed(t) {
-		v.Err = stillWaiting(t.GetAttention(), "godwit transfer cancel "+cli.Quote(t.GetId()))
+		v.Err = stillWaiting(t.GetAttention(), "transfer", "cancel", t.GetId())
 	}
 	return v
 }
 
 // stillWaiting returns the error for a job that is still being retried in the background. This is an error because
 // existing scripts expect the command to fail once the regular retries are used up.
-func stillWaiting(cause *pb.Error, stop string) error {
+func stillWaiting(cause *pb.Error, stop ...string) error {
 	e := &cli.Error{
 		Code:    cause.GetCode(),
 		Message: cause.GetMessage() + "; retrying automatically",
-		Advice:  "To stop it: " + stop,
+		Advice:  "To stop it:",
+		Command: stop,
 	}
 	return cli.WithExit(e, cli.ExitOf(client.CodeCanceled))
 }

@@ -478,7 +478,7 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 		if f.executes && f.session.Embedded() && !f.session.InBackground().Syncs[name] {
 			return LeftWaiting(m.GetAttention(), f.command("resume", name, "--detach"))
 		}
-		return stillWaiting(m.GetAttention(), f.command("cancel", name))
+		return stillWaiting(m.GetAttention(), append([]string{"sync", "cancel", name}, f.Target.Flags()...)...)
 	case pb.Sync_IDLE:
 		return &cli.Error{
 			Code:    string(errcode.State),

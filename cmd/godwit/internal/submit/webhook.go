@@ -49,5 +49,5 @@ func (r *Runner) awaitTask(ctx context.Context, s *session.Session, id string) {
 		}
 		_ = retry.Sleep(ctx, taskPoll) // the loop checks ctx
 	}
-	r.App.Warn("failed to deliver webhook: " + why + "; see 'godwit task show " + id + "'")
+	r.App.Warn("failed to deliver webhook: " + why + "; see '" + s.CommandLine("task", "show", id) + "'")
 }
