@@ -53,7 +53,7 @@ func TestParseAsPeopleSaveLists(t *testing.T) {
 	table := "http://h/a?x=1,2;3\ta.bin\nhttp://h/b\tb.bin\n"
 	for name, text := range map[string]string{
 		"plain": plain, "mark": "\uFEFF" + plain, "windows": strings.ReplaceAll(plain, "\n", "\r\n"), "old mac": strings.ReplaceAll(plain, "\n", "\r"),
-		"utf-16": utf16(plain, true), "utf-16 without mark": utf16(plain, false),
+		"utf-16":   utf16(plain, true),
 		"indented": "    http://h/a?x=1,2;3\n\thttp://h/b", "no-break spaces": "\u00A0http://h/a?x=1,2;3\u00A0\n\u00A0\nhttp://h/b\u200B",
 		"quotes": "\"http://h/a?x=1,2;3\"\n'http://h/b'\n", "brackets": "<http://h/a?x=1,2;3>\n“http://h/b”", "bullets": "- http://h/a?x=1,2;3\n- http://h/b",
 		"heading": "URL\n" + plain, "code fence": "```\n" + plain + "```\n",
@@ -102,6 +102,7 @@ func TestParseNamesTheLineOnly(t *testing.T) {
 		"http://h/a\n  sesame":             "line 2: ",
 		"http://h/a\n\n  split=sesame":     "line 3: ",
 		"http://h/a\tb\tsesame":            "line 1: ",
+		utf16("http://h/sesame\n", false):  "file is UTF-16 without a byte order mark",
 		"http://h/a\nhttp://h/sesam\xe9\n": "line 2 is not UTF-8",
 	} {
 		_, err := parse(text)

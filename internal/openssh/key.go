@@ -2,6 +2,7 @@ package openssh
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"crypto/x509"
 	"encoding/pem"
@@ -54,7 +55,7 @@ func ReadKeyFile(name string) ([]byte, error) {
 	}
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, maxKeyFile))
-	return textfile.PEM(content), err
+	return textfile.PEM(content), cmp.Or(err, textfile.Check(content))
 }
 
 // KeysBeside returns the public key and the certificate that ssh looks for next to a key file, as text

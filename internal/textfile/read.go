@@ -19,8 +19,8 @@ const (
 // ErrTooLarge is the error for input that exceeds its size limit.
 var ErrTooLarge = errors.New("file is too large")
 
-// ReadFile is like [os.ReadFile], but fails for more than 64 MiB. Use it for a file that the user names, which may be a
-// large archive or a device by mistake.
+// ReadFile is like [os.ReadFile], but fails for more than 64 MiB, and if [Check] does. Use it for a text file that the
+// user names, which may be a large archive or a device by mistake.
 func ReadFile(name string) ([]byte, error) {
 	file, err := os.Open(name)
 	if err != nil {
@@ -30,6 +30,9 @@ func ReadFile(name string) ([]byte, error) {
 	content, err := ReadAll(file, 0, maxFile, nil)
 	if errors.Is(err, ErrTooLarge) {
 		return nil, &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("%w (more than %d MiB)", err, maxFile>>20)}
+	}
+	if err := Check(content); err != nil {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
 	}
 	return content, err
 }

@@ -4,16 +4,18 @@ package textfile
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"iter"
 	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Normalize returns the content of a text file without a byte order mark and with LF line endings. It
-// converts UTF-16 to UTF-8, and keeps the bytes of any other encoding.
+// converts UTF-16 with such a mark to UTF-8, and keeps the bytes of any other encoding.
 func Normalize(content []byte) []byte {
 	text := narrow(content)
 	if !bytes.Contains(text, []byte("\r")) { // avoids copying a long list
@@ -23,17 +25,33 @@ func Normalize(content []byte) []byte {
 	return bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 }
 
-// narrow converts UTF-16 to UTF-8, and removes a byte order mark.
+// narrow removes a byte order mark, and converts UTF-16 that has one to UTF-8.
 func narrow(content []byte) []byte {
-	if order, wide := utf16(content); wide {
-		content, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(content) // the decoder replaces invalid input
+	if len(content) == 0 || content[0] < utf8.RuneSelf { // avoids copying a long list
+		return content
 	}
-	return bytes.TrimPrefix(content, []byte("\ufeff"))
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), content) // the decoder replaces invalid input
+	return text
 }
 
-// Decode is like [Normalize] but requires UTF-8 or UTF-16. For any other encoding, it returns an error that identifies
-// the first invalid line.
+// ErrNotText is the error from [Check].
+var ErrNotText = errors.New("file is UTF-16 without a byte order mark, or is not text: save it as UTF-8")
+
+// Check returns [ErrNotText] if content has a NUL byte in its first character or beside an early line break.
+func Check(content []byte) error {
+	head := string(narrow(content[:min(len(content), 4096)]))
+	if strings.Contains(head[:min(len(head), 2)], "\x00") || strings.Contains(head, "\x00\n") || strings.Contains(head, "\n\x00") {
+		return ErrNotText
+	}
+	return nil
+}
+
+// Decode is like [Normalize] but requires UTF-8, or UTF-16 with a byte order mark. For any other encoding, it returns
+// an error that identifies the first invalid line.
 func Decode(content []byte) ([]byte, error) {
+	if err := Check(content); err != nil {
+		return nil, err
+	}
 	text := Normalize(content)
 	number := 0
 	for line := range bytes.Lines(text) {
@@ -106,21 +124,4 @@ func Lines(content []byte) ([]string, error) {
 // plainSpaces replaces the no-break spaces that web pages and word processors put between words.
 func plainSpaces(text []byte) []byte {
 	return bytes.ReplaceAll(text, []byte("\u00a0"), []byte(" "))
-}
-
-// utf16 reports whether content is UTF-16 and returns its byte order. If there is no byte order mark, it assumes that
-// the first character is ASCII and uses the position of the zero byte.
-func utf16(content []byte) (unicode.Endianness, bool) {
-	if len(content) < 2 {
-		return unicode.LittleEndian, false
-	}
-	first := content[0]
-	second := content[1]
-	switch {
-	case first == 0xff && second == 0xfe, first != 0 && second == 0:
-		return unicode.LittleEndian, true
-	case first == 0xfe && second == 0xff, first == 0 && second != 0:
-		return unicode.BigEndian, true
-	}
-	return unicode.LittleEndian, false
 }

@@ -1,6 +1,9 @@
 package textfile_test
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -17,8 +20,6 @@ func TestDecode(t *testing.T) {
 		"old Mac lines":    "name: n1\r# größer\r",
 		"UTF-16LE":         "\xff\xfe" + wide(want, 0, 1),
 		"UTF-16BE":         "\xfe\xff" + wide(want, 1, 0),
-		"UTF-16LE no mark": wide(want, 0, 1),
-		"UTF-16BE no mark": wide(want, 1, 0),
 		"UTF-16LE Windows": "\xff\xfe" + wide("name: n1\r\n# größer\r\n", 0, 1),
 	} {
 		if got, err := textfile.Decode([]byte(saved)); err != nil || string(got) != want {
@@ -47,6 +48,20 @@ func TestDecodeNamesTheLineOfAnotherEncoding(t *testing.T) {
 	_, err := textfile.Decode([]byte("name: n1\n# gr\xf6\xdfer\n"))
 	if err == nil || !strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "UTF-8") {
 		t.Errorf("Decode of Latin-1 text: error %v, want one that names line 2 and UTF-8", err)
+	}
+}
+
+func TestUTF16WithoutMarkIsRefused(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "file")
+	for _, saved := range []string{wide("a", 0, 1), wide("a", 1, 0), "\x16\x04" + wide("\nb", 0, 1), "\x04\x16" + wide("\nb", 1, 0)} {
+		if err := os.WriteFile(name, []byte(saved), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, decodeErr := textfile.Decode([]byte(saved))
+		_, readErr := textfile.ReadFile(name)
+		if !errors.Is(decodeErr, textfile.ErrNotText) || !errors.Is(readErr, textfile.ErrNotText) {
+			t.Errorf("%q: got %v and %v, want ErrNotText", saved, decodeErr, readErr)
+		}
 	}
 }
 
@@ -82,6 +97,8 @@ func TestNames(t *testing.T) {
 		"a\rb\r":                              {"a", "b"},
 		"a\r\nb\n":                            {"a", "b"},
 		"\xff\xfe" + wide("a\r\nö\r\n", 0, 1): {"a", "ö"},
+		"\ufeffK\xf6ln":                       {"K\xf6ln"},
+		"\xc4pfel":                            {"\xc4pfel"},
 		"K\xf6ln\n#b":                         {"K\xf6ln", "#b"},
 		"./a\n./Icon\r\n":                     {"./a", "./Icon\r"},
 		"./a\r\n./Icon\r\n":                   {"./a", "./Icon"},

@@ -44,8 +44,17 @@ func (f File) Text() (string, error) {
 
 // Names reads the file as a list of file names, one per line; see [textfile.Names].
 func (f File) Names() (iter.Seq[string], error) {
-	content, err := f.Bytes()
+	content, err := f.RawText()
 	return textfile.Names(content), err
+}
+
+// RawText is like [File.Bytes], but fails if [textfile.Check] does. Use it for text that need not be valid UTF-8.
+func (f File) RawText() ([]byte, error) {
+	content, err := f.Bytes()
+	if err := textfile.Check(content); err != nil {
+		return nil, Unreadable(f.Flag, err)
+	}
+	return content, err
 }
 
 // Lines returns the lines of [File.Text], without their endings.

@@ -45,6 +45,6 @@ func ReadKeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key 
 }
 
 func readPEM(flag, file string) ([]byte, error) {
-	content, err := File{Flag: flag, Name: file}.Bytes()
+	content, err := File{Flag: flag, Name: file}.RawText()
 	return textfile.PEM(content), err
 }

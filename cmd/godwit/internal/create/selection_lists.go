@@ -1,11 +1,13 @@
 package create
 
 import (
+	"errors"
 	"iter"
 	"path"
 	"strings"
 
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/textfile"
 	"godwit/syncs/plan"
 )
 
@@ -93,12 +95,15 @@ func (sel *selector) readLists(flag string, names []string, read func(cli.File) 
 	var list distinctList
 	for _, name := range names {
 		lines, err := read(cli.File{Flag: flag, Name: name, Stdin: sel.App.Stdin, MaxSize: maxPathFile})
+		if errors.Is(err, textfile.ErrNotText) {
+			return nil, errNULBytes(flag)
+		}
 		if err != nil {
 			return nil, err
 		}
 		for line := range lines {
 			if strings.Contains(line, "\x00") {
-				return nil, cli.Usagef("%s: list contains NUL bytes; use --from0 if its entries are NUL-separated", flag)
+				return nil, errNULBytes(flag)
 			}
 			if err := add(&list, line); err != nil {
 				return nil, err
@@ -107,4 +112,9 @@ func (sel *selector) readLists(flag string, names []string, read func(cli.File) 
 	}
 	sel.lists[flag] = list.items
 	return list.items, nil
+}
+
+func errNULBytes(flag string) error {
+	return cli.Usagef("%s: list contains NUL bytes; use --from0 if its entries are NUL-separated, "+
+		"or save it as UTF-8 if it is UTF-16 without a byte order mark", flag)
 }

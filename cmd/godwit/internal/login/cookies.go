@@ -47,7 +47,7 @@ func (c *Cookies) Empty() bool { return c.current.File() == new(cookies.Jar).Fil
 // Load reads a cookie file in the format written by browsers, curl and wget. It calls warn for each skipped line, and
 // again later if an expired cookie is not sent.
 func (c *Cookies) Load(flag, file string, warn func(string)) error {
-	saved, err := cli.File{Flag: flag, Name: file}.Bytes()
+	saved, err := cli.File{Flag: flag, Name: file}.RawText()
 	if err != nil {
 		return err
 	}
