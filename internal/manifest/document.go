@@ -2,7 +2,7 @@ package manifest
 
 import (
 	"bytes"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"slices"
@@ -64,18 +64,19 @@ const ckanURLs = "result.resources.url"
 // Lines.
 func (b *builder) parseJSON(whole []byte) error {
 	text := withoutComments(whole)
-	list, err := splitDocuments(text)
+	above, _, _ := bytes.Cut(whole, text)
+	list, errorOffset := splitDocuments(text)
 	unit := "entry"
-	damaged := err != nil && (looksLikeJSONLines(text) || beginsWithObjects(text)) // for example, Python writes NaN
+	damaged := errorOffset >= 0 && (looksLikeJSONLines(text) || beginsWithObjects(text)) // for example, Python writes NaN
 	var algorithm []field
 	switch {
 	case damaged:
 		unit = "line"
-		above, _, _ := bytes.Cut(whole, text)
 		list = slices.AppendSeq(make([][]byte, bytes.Count(above, []byte("\n"))), bytes.Lines(text))
-	case err != nil:
-		return fmt.Errorf("cannot parse JSON: %w", err)
+	case errorOffset >= 0:
+		return fmt.Errorf("cannot parse JSON: invalid syntax on line %d", bytes.Count(whole[:len(above)+errorOffset], []byte("\n"))+1)
 	case len(list) == 1:
+		var err error
 		if list, algorithm, err = b.findList(list[0]); err != nil {
 			return err
 		}
@@ -86,7 +87,7 @@ func (b *builder) parseJSON(whole []byte) error {
 		case damaged && isBlankOrComment(entry):
 		case len(list) > 1 && len(entry) > maxEntry: // a single document may hold the whole list
 			invalid = errOverlong("an entry")
-		case damaged && !json.Valid(entry):
+		case damaged && !jsontext.Value(entry).IsValid(lenient):
 			invalid = errors.New("invalid JSON")
 		default:
 			invalid = b.add(i+1, append(b.flatten(entryMembers(bytes.TrimSpace(entry))), algorithm...))
@@ -128,7 +129,7 @@ func beginsWithObjects(text []byte) bool {
 		switch {
 		case objects+others == sample:
 			return objects >= others
-		case line[0] == '{' && json.Valid(line):
+		case line[0] == '{' && jsontext.Value(line).IsValid(lenient):
 			objects++
 		case !isBlankOrComment(line):
 			others++
@@ -140,17 +141,6 @@ func beginsWithObjects(text []byte) bool {
 func isBlankOrComment(line []byte) bool {
 	line = bytes.TrimSpace(line)
 	return len(line) == 0 || line[0] == '#'
-}
-
-// splitDocuments returns the consecutive JSON values in text, or the first syntax error.
-func splitDocuments(text []byte) (documents [][]byte, err error) {
-	for document := range valuesOf(text) {
-		if !json.Valid(document) {
-			return nil, json.Unmarshal(document, new(any))
-		}
-		documents = append(documents, document)
-	}
-	return documents, nil
 }
 
 // findList returns the list of entries in a single JSON document, along with any fields that specify the digest
@@ -255,6 +245,7 @@ func (b *builder) flatten(members []jsonMember) (fields []field) {
 			for _, m := range membersOf(value) {
 				walk(b.labeled(inner, f.label+"."+m.key), m.value, depth+1)
 			}
+		case c == '[' && f.role == roleOther && bytes.IndexByte(value, '"') < 0: // only numbers, such as coordinates
 		case c == '[':
 			f.column = 0
 			for element := range elementsOf(value) {

@@ -25,6 +25,7 @@ func TestUnusedURLsInJSON(t *testing.T) {
 	checkList(t, `[{"url": "http://h/a", "url": "http://h/b"}]`, "http://h/a, http://h/b")
 	for _, text := range []string{
 		`[{"url": "http://h/a", "note": "see http://h/b", "tags": ["x"], "download_url": null}]`,
+		`[{"url": "http://h/a", "note": "half of \ud83d"}]`,
 		`{"$schema": "http://h/s", "url": "http://h/", "files": ["http://h/a"]}`,
 		`[{"url": "http:\/\/h\/a", "note": "\"]}{\\", "": {}}]`,
 	} {

@@ -2,75 +2,65 @@ package manifest
 
 import (
 	"bytes"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"errors"
 	"iter"
 	"slices"
 	"strings"
+	"sync"
 )
 
-// This file splits JSON text into values without decoding or validating them. Decoding with encoding/json can take up to a hundred
-// times as much memory as the text.
+// This file splits JSON text into values without decoding them, which can take a hundred times as much memory as the text.
 
-// betweenValues holds the characters that can appear between JSON values.
-const betweenValues = " \t\r\n,:"
+// lenient accepts repeated names, which may each have a URL, and unpaired surrogates.
+var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 
-// valueScanner finds the end of a JSON value that may span several chunks.
-type valueScanner struct {
-	depth           int
-	quoted, escaped bool
-	// last is the last character that is not white space.
-	last byte
-}
-
-// end returns the offset after the value, or -1 if the value continues in the next chunk.
-func (s *valueScanner) end(part []byte) int {
-	for i, c := range part {
-		switch {
-		case s.escaped:
-			s.escaped = false
-			continue
-		case s.quoted:
-			s.escaped = c == '\\'
-			s.quoted = c != '"' && c != '\n'
-		case c == '{' && s.last == '}': // keeps a truncated JSON Lines record from consuming all later lines
-			return i
-		case s.depth == 0 && s.last != 0 && (c == ',' || c == ']' || c == '}' || c <= ' '): // a number or a word
-			return i
-		case c == '"':
-			s.quoted = true
-		case c == '{' || c == '[':
-			s.depth++
-		case c == '}' || c == ']':
-			s.depth--
+// splitDocuments returns the consecutive JSON values in text. If there is a syntax error, it returns only its offset,
+// because the decoder's message quotes the text. Otherwise the offset is -1.
+func splitDocuments(text []byte) (documents [][]byte, errorOffset int) {
+	d := jsontext.NewDecoder(bytes.NewBuffer(text), lenient)
+	for {
+		document, err := d.ReadValue()
+		if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+			return nil, min(int(syntax.ByteOffset), len(text))
 		}
-		if c > ' ' {
-			s.last = c
+		if err != nil { // a bytes.Buffer fails only with io.EOF
+			return documents, -1
 		}
-		if s.depth <= 0 && !s.quoted && (c == '"' || c == '}' || c == ']') {
-			return i + 1
-		}
-	}
-	return -1
-}
-
-// valuesOf yields the consecutive JSON values in text.
-func valuesOf(text []byte) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		for rest := bytes.TrimLeft(text, betweenValues); len(rest) > 0; {
-			n := new(valueScanner).end(rest)
-			if n < 0 {
-				n = len(rest)
-			}
-			if !yield(rest[:n]) {
-				return
-			}
-			rest = bytes.TrimLeft(rest[n:], betweenValues)
-		}
+		documents = append(documents, inText(text, d, document))
 	}
 }
+
+// inText returns the part of text that holds the value that d has just read. Unlike the value, it stays valid.
+func inText(text []byte, d *jsontext.Decoder, value jsontext.Value) []byte {
+	end := int(d.InputOffset())
+	return text[end-len(value) : end]
+}
+
+// elementReader is pooled, because each array and object of a list needs one.
+type elementReader struct {
+	text bytes.Buffer
+	jsontext.Decoder
+}
+
+var elementReaders = sync.Pool{New: func() any { return new(elementReader) }}
 
 // elementsOf yields the elements of a valid array, or the keys and values of a valid object.
-func elementsOf(value []byte) iter.Seq[[]byte] { return valuesOf(value[1 : len(value)-1]) }
+func elementsOf(value []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		r := elementReaders.Get().(*elementReader)
+		defer elementReaders.Put(r)
+		r.text = *bytes.NewBuffer(value)
+		r.Reset(&r.text, lenient)
+		_, _ = r.ReadToken() // the opening bracket
+		for r.PeekKind() != ']' && r.PeekKind() != '}' {
+			if element, err := r.ReadValue(); err != nil || !yield(inText(value, &r.Decoder, element)) {
+				return
+			}
+		}
+	}
+}
 
 type jsonMember struct {
 	key   string
@@ -97,7 +87,6 @@ func textOf(value []byte) string {
 	if bytes.IndexByte(value, '\\') < 0 {
 		return string(bytes.Trim(value, `"`))
 	}
-	var text string
-	_ = json.Unmarshal(value, &text) // value is valid JSON
-	return text
+	text, _ := jsontext.AppendUnquote(nil, value) // an unpaired surrogate is replaced
+	return string(text)
 }

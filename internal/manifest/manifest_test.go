@@ -103,6 +103,8 @@ func TestParseNamesTheLineOnly(t *testing.T) {
 		"http://h/a\n\n  split=sesame":     "line 3: ",
 		"http://h/a\tb\tsesame":            "line 1: ",
 		utf16("http://h/sesame\n", false):  "file is UTF-16 without a byte order mark",
+		"// x\n[\n{\"sesame\": sesame}]":   "cannot parse JSON: invalid syntax on line 3",
+		"[\n\"http://h/sesame":             "cannot parse JSON: invalid syntax on line 2",
 		"http://h/a\nhttp://h/sesam\xe9\n": "line 2 is not UTF-8",
 	} {
 		_, err := parse(text)
