@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -72,12 +73,14 @@ func isSameFile(chosen, main field, fields []field) bool {
 // isSavedList reports whether a list looks like a saved list of failed downloads, as written by [Format]: it has no
 // header row and contains only URLs and mirrors. The command that retries such a list still names the original list's
 // URL column, so the missing column must not be an error.
-func (p *lineParser) isSavedList(lines []string) bool {
+func (p *lineParser) isSavedList(text []byte) bool {
 	if len(p.columns) > 0 || strings.Trim(p.options.URLColumn, "0123456789") == "" { // a number means a position
 		return false
 	}
-	i := slices.IndexFunc(lines, func(line string) bool { return !isComment(strings.TrimFunc(line, isBlank)) })
-	return i < 0 || !slices.ContainsFunc(strings.Split(lines[i], "\t"), func(cell string) bool {
-		return !isSource(cell) && !p.isRemote(cell)
-	})
+	for raw := range bytes.SplitSeq(text, newline) {
+		if line := string(raw); !isComment(strings.TrimFunc(line, isBlank)) {
+			return !slices.ContainsFunc(strings.Split(line, "\t"), func(cell string) bool { return !isSource(cell) && !p.isRemote(cell) })
+		}
+	}
+	return true
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"path"
 	"regexp"
@@ -14,6 +15,7 @@ import (
 	"sync"
 	"unicode"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/place"
 )
 
@@ -30,62 +32,60 @@ type lineParser struct {
 	session bool
 	// hiddenRow is the line number of the first comment that looks like a commented-out row.
 	hiddenRow int
-	// hasLabels is set if the list has no header and some row has a cell before its URL.
-	hasLabels bool
 }
 
 func (b *builder) parseLines(text []byte) error {
 	p := lineParser{builder: b, separator: '\t'}
-	// Copy each line into its own string, so that one entry does not keep the whole text in memory.
-	lines := make([]string, 0, bytes.Count(text, []byte("\n"))+1)
-	for line := range bytes.SplitSeq(text, []byte("\n")) {
-		lines = append(lines, string(line))
-	}
-	clearSignature(lines)
-	i := p.findHeading(lines)
+	text = withoutSignature(text)
+	start := p.findHeading(text)
 	if name := b.options.URLColumn; name != "" && !slices.ContainsFunc(p.columns, b.isURLColumn) {
-		if !p.isSavedList(lines) {
+		if !p.isSavedList(text) {
 			return fmt.Errorf("list has no column %.60q", name)
 		}
 		b.options.URLColumn = ""
 	}
-	for freed := 0; i < len(lines); {
-		for ; freed < p.row-1; freed++ {
-			lines[freed] = ""
+	rowStart := 0
+	for n := bytes.Count(text[:start], newline) + 1; start < len(text); {
+		line := p.nextRow(text[start:])
+		invalid := p.line(n, string(line)) // a copy, so that no entry keeps the whole text in memory
+		if p.row == n || p.row == 0 {
+			rowStart = start
 		}
-		n := p.rowLength(i+1, lines[i:])
-		if invalid := p.line(i+1, strings.Join(lines[i:i+n], "\n")); invalid != nil {
-			if err := p.rejectRow(i+1, lines[:i+n], invalid); err != nil {
+		if invalid != nil {
+			if err := p.rejectRow(n, string(text[rowStart:start+len(line)]), invalid); err != nil {
 				return err
 			}
 		}
-		i += n
+		n += bytes.Count(line, newline) + 1
+		start += len(line) + 1
 	}
-	if p.hiddenRow > 0 && (len(p.columns) > 0 || p.hasLabels) {
+	if p.hiddenRow > 0 {
 		p.warn("skipping rows that start with # as comments; the first is line %d; to download such a row, quote its first cell", p.hiddenRow)
 	}
 	return nil
 }
 
-// clearSignature blanks the PGP armor around a signed list, which would otherwise be parsed as paths.
-func clearSignature(lines []string) {
-	if lines[0] == "-----BEGIN PGP SIGNED MESSAGE-----" {
-		clear(lines[:slices.Index(lines, "")+1])
-		if i := slices.Index(lines, "-----BEGIN PGP SIGNATURE-----"); i >= 0 {
-			clear(lines[i : i+slices.Index(lines[i:], "-----END PGP SIGNATURE-----")+1])
-		}
+var newline = []byte("\n")
+
+// armor matches the PGP armor before and after a signed list.
+var armor = lazyregexp.New(`(?s)^-----BEGIN PGP SIGNED MESSAGE-----.*?\n\n|\n-----BEGIN PGP SIGNATURE-----.*?-----END PGP SIGNATURE-----`)
+
+// withoutSignature replaces PGP armor, which would otherwise be parsed as paths, with empty lines.
+func withoutSignature(text []byte) []byte {
+	if !bytes.HasPrefix(text, []byte("-----BEGIN PGP")) {
+		return text
 	}
+	return armor().ReplaceAllFunc(text, func(lines []byte) []byte { return bytes.Repeat(newline, bytes.Count(lines, newline)) })
 }
 
-// rejectRow rejects the current row because of an error on line n. If that line is one of the row's options, the
-// entries already added for the row are removed, because they would be downloaded without their checksum or under the
-// wrong name.
-func (p *lineParser) rejectRow(n int, read []string, err error) error {
+// rejectRow rejects the current row, which has the given text, because of an error on line n. If that line is one of
+// the row's options, the entries already added for the row are removed, because they would be downloaded without their
+// checksum or under the wrong name.
+func (p *lineParser) rejectRow(n int, text string, err error) error {
 	for p.rowIsValid() {
 		p.Entries = p.Entries[:len(p.Entries)-1]
 	}
-	first := cmp.Or(p.row, n)
-	return p.reject(first, strings.Join(read[first-1:], "\n"), locate(err, "line", n))
+	return p.reject(cmp.Or(p.row, n), text, locate(err, "line", n))
 }
 
 // rowIsValid reports whether the current row was accepted, that is, whether it produced the last entry.
@@ -93,50 +93,54 @@ func (p *lineParser) rowIsValid() bool {
 	return len(p.Entries) > 0 && p.Entries[len(p.Entries)-1].Line == p.row
 }
 
-// maxRowLines is how many lines are searched for the end of a quoted cell.
-const maxRowLines = 100
-
-// rowLength returns how many lines the row starting at line n spans. Quoted table cells may contain line breaks.
-func (p *lineParser) rowLength(n int, lines []string) int {
-	if len(p.columns) < 2 || len(lines[0]) > maxEntry || !strings.Contains(lines[0], `"`) || isRemark(lines[0]) {
-		return 1
+// nextRow returns the first line of text, or several lines if a quoted table cell contains line breaks. If the first
+// line and a later one both look like rows, the quotes are probably stray ones, and the first line is returned alone.
+func (p *lineParser) nextRow(text []byte) []byte {
+	line, _, _ := bytes.Cut(text, newline)
+	if len(p.columns) < 2 || bytes.Count(line, []byte(`"`))%2 == 0 || len(line) > maxEntry || isRemark(string(line)) {
+		return line
 	}
-	r := csv.NewReader(strings.NewReader(lines[0]))
-	r.Comma = p.separator
-	if _, err := r.Read(); !errors.Is(err, csv.ErrQuote) {
-		return 1
-	}
-	text := strings.Join(lines[:min(len(lines), maxRowLines)], "\n")
-	r = csv.NewReader(strings.NewReader(text))
-	r.Comma = p.separator
+	r := csvReader(bytes.NewReader(text[:min(len(text), maxEntry)]), p.separator)
 	if cells, err := r.Read(); err != nil || len(cells) != len(p.columns) {
-		return 1
+		return line
 	}
-	length := strings.Count(strings.TrimSuffix(text[:r.InputOffset()], "\n"), "\n") + 1
-	isRow := func(line string) bool {
-		cells := p.split(line)
-		return len(cells) >= len(p.columns) && p.hasURL(cells)
+	row := bytes.TrimSuffix(text[:r.InputOffset()], newline)
+	if cells, _ := p.split(string(line), p.separator); !p.hasURL(cells) {
+		return row
 	}
-	if p.hasURL(p.split(lines[0])) && slices.ContainsFunc(lines[1:length], isRow) {
-		if p.separator == '\t' { // TSV is usually unquoted, so the quotes are literal
-			return 1
+	for inner := range bytes.Lines(row[len(line):]) {
+		if cells, _ := p.split(string(inner), p.separator); len(cells) >= len(p.columns) && p.hasURL(cells) {
+			return line
 		}
-		p.warn("quoted cell starting on line %d contains lines that look like rows; they are not downloaded", n)
 	}
-	return length
+	return row
 }
 
-// split returns a row's cells. In a tab-separated table, a stray quote does not consume the following cells.
-func (p *lineParser) split(text string) []string {
-	cells := splitCells(text, p.separator)
-	if p.separator != '\t' || len(cells) >= len(p.columns) {
-		return cells
+func csvReader(in io.Reader, separator rune) *csv.Reader {
+	r := csv.NewReader(in)
+	r.Comma = separator
+	r.TrimLeadingSpace = separator != '\t'
+	return r
+}
+
+// split returns a row's cells without their quotes. A quote is literal inside an unquoted cell, and wherever it would
+// join cells of a tab-separated table, since most of those have no quoting. If a quoted cell is malformed, split returns
+// an error along with the text between the separators.
+func (p *lineParser) split(text string, separator rune) ([]string, error) {
+	cells := strings.Split(text, string(separator))
+	if !strings.Contains(text, `"`) {
+		return trimCells(cells), nil
 	}
-	plain := strings.Split(text, "\t")
-	if len(plain) > len(cells) && (len(plain) == len(p.columns) || strings.Count(text, `"`)%2 == 1) {
-		return trimCells(plain)
+	quoted, err := csvReader(strings.NewReader(text), separator).Read()
+	joinsCells := separator == '\t' && len(quoted) < min(len(cells), len(p.columns))
+	if err == nil && !joinsCells {
+		return trimCells(quoted), nil
 	}
-	return cells
+	opensQuote := func(cell string) bool { return strings.HasPrefix(strings.TrimSpace(cell), `"`) }
+	if separator != '\t' && slices.ContainsFunc(cells, opensQuote) {
+		return cells, errors.New(`invalid quoting: enclose the whole cell in quotes, and write a quote inside it as ""`)
+	}
+	return trimCells(cells), nil
 }
 
 // hasURL reports whether a row has a URL in a column that can be a download source.
@@ -160,13 +164,10 @@ func isRemark(text string) bool {
 // isRowWithHash reports whether line n is a data row whose first cell starts with #, such as an order number or "#N/A",
 // rather than a comment. A line that may be a commented-out row is treated as a comment, and recorded for a warning.
 func (p *lineParser) isRowWithHash(n int, text string) bool {
-	if len(p.columns) == 0 && beginsWithLabel(text) {
-		p.hiddenRow = cmp.Or(p.hiddenRow, n)
-	}
 	if len(p.columns) < 2 || !strings.HasPrefix(strings.TrimLeftFunc(text, isBlank), "#") {
 		return false
 	}
-	cells := p.split(text)
+	cells, _ := p.split(text, p.separator)
 	first := p.nameOf(p.columns[0]).role
 	if (first == roleURL && !isMissing(cells[0])) || strings.Contains(cells[0], "://") || len(cells) < 2 || !p.hasURL(cells) {
 		return false
@@ -176,14 +177,6 @@ func (p *lineParser) isRowWithHash(n int, text string) bool {
 		return false
 	}
 	return true
-}
-
-// beginsWithLabel reports whether the first URL on a line is at the start of a cell and is preceded by a non-empty
-// cell.
-func beginsWithLabel(text string) bool {
-	before, _, found := strings.Cut(text, "://")
-	i := strings.LastIndexAny(before, "\t,;")
-	return found && i >= 0 && strings.Trim(before[:i], "#\t ") != "" && isSource(strings.TrimPrefix(text[i+1:], `"`))
 }
 
 // isBlank reports whether r should be trimmed: any Unicode white space or a zero-width character.
@@ -233,7 +226,10 @@ func (p *lineParser) addRow(n int, text string) error {
 	if fields := p.checksumFields(text); fields != nil {
 		return p.add(n, fields)
 	}
-	cells, guessed := p.cells(text)
+	cells, guessed, err := p.cells(text)
+	if err != nil {
+		return err
+	}
 	if len(cells) > maxCells {
 		return fmt.Errorf("row must have at most %d cells", maxCells)
 	}
@@ -241,7 +237,6 @@ func (p *lineParser) addRow(n int, text string) error {
 		p.warn("list has no header, so commas and semicolons are treated as part of the URL; " +
 			"if they separate columns, add a header such as url,name")
 	}
-	p.hasLabels = p.hasLabels || (len(p.columns) == 0 && len(cells) > 1 && beginsWithLabel(text))
 	if guessed && !slices.ContainsFunc(cells, LooksLikeDigest) {
 		if err := p.checkGuessedName(cells[0], cells[1]); err != nil {
 			return err
@@ -291,35 +286,41 @@ func (p *lineParser) isRemote(name string) bool {
 	return p.options.IsRemote != nil && p.options.IsRemote(name)
 }
 
-// startsWithURL reports whether text starts with a URL, ignoring quotes and bullets.
-func startsWithURL(text string) bool { return isSource(strings.TrimLeft(text, `"'<“‘-*• `)) }
+// startsWithURL reports whether text starts with a URL, ignoring quotes.
+func startsWithURL(text string) bool { return isSource(strings.TrimLeft(text, `"'<“‘ `)) }
 
-// findHeading parses the last header row before the first download, and returns the number of lines up to and including
-// it. Lines above the header are treated as a title.
-func (p *lineParser) findHeading(lines []string) (skip int) {
-	for i, line := range lines[:min(len(lines), maxTitleLines)] {
-		trimmed := strings.TrimFunc(line, isBlank)
-		switch {
-		case isComment(trimmed):
-		case len(line) > maxHeading:
-			return skip
-		case p.heading(line):
-			skip = i + 1
-		case hasAddress(trimmed):
-			if skip == 0 && i > 0 && p.commentedHeading(lines[i-1], line) {
-				return i
-			}
-			return skip
+// findHeading parses the last header row before the first download, and returns the offset after it. Lines above the
+// header are treated as a title.
+func (p *lineParser) findHeading(text []byte) (end int) {
+	previous := ""
+	for n, start := 0, 0; n < maxTitleLines && start < len(text); n++ {
+		raw, _, _ := bytes.Cut(text[start:], newline)
+		if len(raw) > maxHeading {
+			break
 		}
+		line := string(raw)
+		next := min(start+len(line)+1, len(text))
+		switch trimmed := strings.TrimFunc(line, isBlank); {
+		case isComment(trimmed):
+		case p.heading(line):
+			end = next
+		case hasAddress(trimmed):
+			if end == 0 && p.commentedHeading(previous, line) {
+				return start
+			}
+			return end
+		}
+		previous = line
+		start = next
 	}
-	return skip
+	return end
 }
 
 // commentedHeading parses a header row that starts with #, as in many archive indexes. It is used only if the next row
 // has the same number of tab-separated cells.
 func (p *lineParser) commentedHeading(comment, row string) bool {
 	names, isComment := strings.CutPrefix(comment, "#")
-	cells := splitCells(strings.TrimLeft(names, "# "), '\t')
+	cells, _ := p.split(strings.TrimLeft(names, "# "), '\t')
 	if isComment && !strings.Contains(names, "://") && len(cells) > 1 && len(cells) == strings.Count(row, "\t")+1 && p.namesColumns(cells) {
 		p.columns = cells
 	}
@@ -355,7 +356,7 @@ func (p *lineParser) heading(text string) bool {
 	}
 	var best []string
 	for _, separator := range separators {
-		if cells := splitCells(text, separator); len(cells) > len(best) && p.namesColumns(cells) {
+		if cells, _ := p.split(text, separator); len(cells) > len(best) && p.namesColumns(cells) {
 			p.separator = separator
 			p.columns = cells
 			best = cells
@@ -375,21 +376,6 @@ func (p *lineParser) namesColumns(cells []string) bool {
 	})
 }
 
-// splitCells splits a line and removes quotes.
-func splitCells(text string, separator rune) []string {
-	cells := strings.Split(text, string(separator))
-	if strings.Contains(text, `"`) {
-		r := csv.NewReader(strings.NewReader(text))
-		r.Comma = separator
-		r.LazyQuotes = true
-		r.TrimLeadingSpace = separator != '\t'
-		if quoted, err := r.Read(); err == nil {
-			cells = quoted
-		}
-	}
-	return trimCells(cells)
-}
-
 func trimCells(cells []string) []string {
 	for i, cell := range cells {
 		cells[i] = unquote(strings.TrimFunc(cell, isBlank))
@@ -399,12 +385,9 @@ func trimCells(cells []string) []string {
 
 // unquote removes quotes and brackets around a URL or a name.
 func unquote(s string) string {
-	for _, pair := range []string{`""`, `''`, `<>`, `“”`, `‘’`} {
-		marks := []rune(pair)
-		if inner, found := strings.CutPrefix(s, string(marks[0])); found {
-			if inner, found = strings.CutSuffix(inner, string(marks[1])); found {
-				return strings.TrimFunc(inner, isBlank)
-			}
+	for _, marks := range [][2]string{{`"`, `"`}, {"'", "'"}, {"<", ">"}, {"“", "”"}, {"‘", "’"}} {
+		if inner, found := strings.CutPrefix(s, marks[0]); found && strings.HasSuffix(inner, marks[1]) {
+			return strings.TrimFunc(strings.TrimSuffix(inner, marks[1]), isBlank)
 		}
 	}
 	return s
@@ -412,22 +395,21 @@ func unquote(s string) string {
 
 // cells splits a line into cells. URLs may contain commas and semicolons, so these are separators only if the header
 // row or quoting shows that they are. guessed is true if the line was split at a space.
-func (p *lineParser) cells(text string) (cells []string, guessed bool) {
+func (p *lineParser) cells(text string) (cells []string, guessed bool, err error) {
+	separator := p.separator
 	if len(p.columns) < 2 && strings.HasPrefix(text, `"`) && !strings.Contains(text, "\t") {
-		for _, separator := range ",;" {
-			if strings.Contains(text, `"`+string(separator)) {
-				return splitCells(text, separator), false
+		for _, candidate := range ";," {
+			if strings.Contains(text, `"`+string(candidate)) {
+				separator = candidate
 			}
 		}
 	}
-	for _, mark := range []string{"- ", "* ", "• "} {
-		text = strings.TrimPrefix(text, mark)
-	}
 	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && areCells(words) {
 		words[1] = unquote(words[1])
-		return words, !strings.Contains(text, "\t")
+		return words, !strings.Contains(text, "\t"), nil
 	}
-	return p.split(text), false
+	cells, err = p.split(text, separator)
+	return cells, false, err
 }
 
 // areCells reports whether two space-separated words are separate cells: a URL and a digest in either order, or a URL

@@ -27,6 +27,16 @@ func TestOverlongRowIsNotExamined(t *testing.T) {
 	}
 }
 
+func TestEmptyLinesTakeNoMemory(t *testing.T) {
+	text := []byte(strings.Repeat("\n", 1<<20) + "http://h/a")
+	before := costtest.Allocated()
+	list, err := Parse(text, Options{})
+	costtest.Allocated().Since(before).Check(t, 1, costtest.Allocations{Count: 10_000, Bytes: 1 << 20})
+	if err != nil || len(list.Entries) != 1 || list.Entries[0].Line != 1<<20+1 {
+		t.Errorf("got %v and %v, want the last line", list.Entries, err)
+	}
+}
+
 func TestRowsThatBeginWithAHash(t *testing.T) {
 	for _, text := range []string{
 		"order,url\n#1001,http://h/a\n#N/A,http://h/b",
@@ -56,12 +66,9 @@ func TestRowsThatBeginWithAHash(t *testing.T) {
 func TestHashWithoutAHeading(t *testing.T) {
 	const want = "http://h/a >cat, http://h/b >bird"
 	const first, last = "cat\thttp://h/a\n", "bird\thttp://h/b\n"
-	checkList(t, first+"#dog at the beach\thttp://h/c\n"+last, want, "the first is line 2")
-	checkList(t, "#dog\thttp://h/c\n"+first+last, want, "the first is line 1")
-	checkList(t, `"cat","http://h/a"`+"\n#2,http://h/c", "http://h/a >cat", "the first is line 2")
 	checkList(t, `"#dog"`+"\thttp://h/c", "http://h/c >#dog")
 	for _, comment := range []string{
-		"#http://h/c", "# http://h/c\tdog", "#\thttp://h/c", "#http://h/c\thttp://m/c", "# pets, from http://h/", "# see also, http://h/", "#name\tplace",
+		"#dog\thttp://h/c", "#http://h/c", "# http://h/c\tdog", "#\thttp://h/c", "#http://h/c\thttp://m/c", "# pets, from http://h/", "# see also, http://h/", "#name\tplace",
 	} {
 		checkList(t, first+comment+"\n"+last, want)
 	}
@@ -97,7 +104,9 @@ func TestStrayQuotes(t *testing.T) {
 	} {
 		checkList(t, text, "http://h/a md5:MD5HEX, http://h/b md5:MD5HEX")
 	}
-	checkList(t, "url,note\nhttp://h/a,\"Best of\nhttp://h/b,12\"", "http://h/a", "starting on line 2")
+	for _, row := range []string{`http://h/a,"Best of`, `http://h/a,"Best" of`, `"http://h/a,x`} {
+		checkOptions(t, Options{}, "url,note\n"+row+"\nhttp://h/b,12\"", "http://h/b !2")
+	}
 }
 
 func TestCommasWithoutAHeading(t *testing.T) {

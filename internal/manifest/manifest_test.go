@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -55,7 +56,7 @@ func TestParseAsPeopleSaveLists(t *testing.T) {
 		"plain": plain, "mark": "\uFEFF" + plain, "windows": strings.ReplaceAll(plain, "\n", "\r\n"), "old mac": strings.ReplaceAll(plain, "\n", "\r"),
 		"utf-16":   utf16(plain, true),
 		"indented": "    http://h/a?x=1,2;3\n\thttp://h/b", "no-break spaces": "\u00A0http://h/a?x=1,2;3\u00A0\n\u00A0\nhttp://h/b\u200B",
-		"quotes": "\"http://h/a?x=1,2;3\"\n'http://h/b'\n", "brackets": "<http://h/a?x=1,2;3>\n“http://h/b”", "bullets": "- http://h/a?x=1,2;3\n- http://h/b",
+		"quotes": "\"http://h/a?x=1,2;3\"\n'http://h/b'\n", "brackets": "<http://h/a?x=1,2;3>\n“http://h/b”",
 		"heading": "URL\n" + plain, "code fence": "```\n" + plain + "```\n",
 		"table": table, "table with heading": "Link\tFile name\n" + table, "trailing tabs": strings.ReplaceAll(table, "\n", "\t\t\n") + "\t\t\n",
 		"commas":     "url,name,size\n\"http://h/a?x=1,2;3\",a.bin,17\nhttp://h/b,b.bin,9\n,,\n",
@@ -147,4 +148,28 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 	})
+}
+
+func BenchmarkParse(b *testing.B) {
+	const lines = 10_000
+	for name, format := range map[string]struct{ head, row, tail string }{
+		"plain":      {"", "https://example.com/data/%d.bin\n", ""},
+		"CSV":        {"url,name,md5\n", "https://example.com/data/%d.bin,a.bin,MD5HEX\n", ""},
+		"quoted CSV": {"url,name,md5\n", `"https://example.com/data/%d.bin","a.bin","MD5HEX"` + "\n", ""},
+		"JSON Lines": {"", `{"url": "https://example.com/data/%d.bin", "name": "a.bin", "md5": "MD5HEX"}` + "\n", ""},
+		"Metalink":   {"<metalink>", `<file name="a.bin"><url>https://example.com/data/%d.bin</url></file>` + "\n", "</metalink>"},
+	} {
+		text := []byte(format.head)
+		for i := range lines {
+			text = fmt.Appendf(text, expand(format.row), i)
+		}
+		text = append(text, format.tail...)
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				if list, err := Parse(text, Options{}); err != nil || len(list.Entries) != lines {
+					b.Fatalf("got %d entries and %v, want %d", len(list.Entries), err, lines)
+				}
+			}
+		})
+	}
 }

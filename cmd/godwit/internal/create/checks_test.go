@@ -114,10 +114,10 @@ func TestListMustFitIntoTheMemoryLimit(t *testing.T) {
 		refused  bool
 		wantRead int
 	}{
-		"compressed":  {compressed.String(), tooSmall, true, 0},
+		"compressed":  {compressed.String(), tooSmall, true, filesPerLook},
 		"one line":    {`["` + strings.Join(strings.Fields(urlLines(3*filesPerLook)), `","`) + `"]`, tooSmall, true, filesPerLook},
 		"long text":   {urlLines(1) + strings.Repeat("# "+strings.Repeat("a", 1<<20)+"\n", 5), tooSmall, true, 0},
-		"many lines":  {urlLines(longList), tooSmall, true, 0},
+		"many lines":  {urlLines(3 * filesPerLook), tooSmall, true, filesPerLook},
 		"short list":  {urlLines(10), tooSmall, false, 10},
 		"enough room": {urlLines(filesPerLook), 64 << 30, false, filesPerLook},
 	} {

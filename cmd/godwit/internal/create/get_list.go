@@ -182,14 +182,7 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 		all = append(all, files...)
 		tuneCollector(len(all))
 	}
-	lines := bytes.Count(saved, []byte("\n"))
-	if lines >= longList {
-		const stringHeader = 16 // the parser first copies each line into a string
-		if err := r.checks.checkMemory(len(saved) + lines*stringHeader); err != nil {
-			return nil, err
-		}
-	}
-	tuneCollector(lines) // an underestimate for single-line JSON; take corrects it
+	tuneCollector(bytes.Count(saved, []byte("\n"))) // an underestimate for single-line JSON; take corrects it
 	rest, err := r.parseList(saved, r.base, take)
 	if err != nil {
 		return nil, err
