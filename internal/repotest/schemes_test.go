@@ -29,7 +29,6 @@ var notPlaces = map[string]string{
 	"internal/webhook/webhook.go sameReceiver":                      "a webhook",
 	"internal/webhook/webhook.go send":                              "a webhook",
 	"internal/manifest/entry.go isHostPath":                         "the heading of a column, such as fastq_ftp",
-	"internal/manifest/metalink.go parseMetalink":                   "the element file of a Metalink",
 	"node/internal/telemetry/traces_environment.go fromEnvironment": "the collector of traces",
 	"storage/backend/ftp/lines.go parseMLSD":                        "the type of an entry",
 	"storage/backend/ftp/reply.go readReply":                        "the version in a status line",
