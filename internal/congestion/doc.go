@@ -15,5 +15,8 @@
 //     slows as the link nears congestion, and resumes gradually afterwards.
 //
 // A link is congested if a quarter of its recent traffic waited in a queue, or if it loses more packets than a poor
-// wireless link does. Statistics are available on Linux and macOS. On other systems, a window only grows.
+// wireless link does. A measurement of the queue expires after 10 seconds, or after as long as the queue has lasted.
+// The window then grows until a new request measures it again.
+//
+// Statistics are available on Linux and macOS. On other systems, a window only grows.
 package congestion

@@ -25,6 +25,12 @@ const (
 	dialSettleTime = 2 * time.Second
 	// responseTrips is the number of round trips needed for the TCP handshake, the TLS handshake and the request.
 	responseTrips = 3
+	// minQueueLifetime is the shortest time for which a measurement of queuing delay stays valid.
+	minQueueLifetime = 10 * time.Second
+	// remeasureTime is how long a window may need, after a measurement expired, to admit the request that repeats it.
+	remeasureTime = 30 * time.Second
+	// rttSmoothing is the reciprocal of the weight that TCP gives a new measurement in its smoothed round-trip time.
+	rttSmoothing = 8
 )
 
 // Sample summarizes the traffic since the previous sample.
@@ -52,16 +58,41 @@ type Nearest map[string]sighting
 type sighting struct {
 	rtt  time.Duration
 	seen time.Time
+	// queuedSince and measured are the first and the latest time at which the current queue was measured.
+	queuedSince, measured time.Time
+}
+
+// expiry returns when the latest measurement of the queue expires.
+//
+// The kernel measures a round trip only when this side sends data, so a download keeps the time of its request long after
+// the queue has gone. Only a new request can tell, and on a full link it is one too many. A measurement is therefore
+// valid for as long as the queue has lasted, which doubles the time between such requests.
+func (s sighting) expiry() time.Time {
+	return s.measured.Add(max(s.measured.Sub(s.queuedSince), minQueueLifetime))
+}
+
+// confirm notes that a queue was measured just now on a connection from localIP.
+func (n Nearest) confirm(localIP string, now time.Time) {
+	s := n[localIP]
+	if now.Sub(s.expiry()) > remeasureTime {
+		s.queuedSince = now
+	}
+	s.measured = now
+	n[localIP] = s
 }
 
 // record notes that a host reached from localIP shows queuing delay. Its minimum round-trip time, rtt, is stored if it
 // is the shortest seen.
 func (n Nearest) record(localIP string, rtt time.Duration, now time.Time) {
 	maps.DeleteFunc(n, func(_ string, s sighting) bool { return now.Sub(s.seen) > nearestMemory })
-	if s, ok := n[localIP]; !ok {
-		n[localIP] = sighting{rtt, now}
-	} else if rtt <= s.rtt+queueDelay {
-		n[localIP] = sighting{min(rtt, s.rtt), now}
+	s, ok := n[localIP]
+	if !ok {
+		s.rtt = rtt
+	}
+	if rtt <= s.rtt+queueDelay {
+		s.rtt = min(rtt, s.rtt)
+		s.seen = now
+		n[localIP] = s
 	}
 }
 
@@ -115,7 +146,7 @@ func (p *Path) Sample(nearest Nearest, now time.Time) (sample Sample) {
 		}
 		bytes := float64(stats.Bytes - s.last.Bytes)
 		sample.Bytes += bytes
-		if p.isQueued(s.localIP, stats, nearest, now) {
+		if p.isQueued(s, stats, nearest, now) {
 			sample.Queued += bytes
 		}
 		if stats.Losses > s.last.Losses {
@@ -131,18 +162,29 @@ func (p *Path) Sample(nearest Nearest, now time.Time) (sample Sample) {
 	return sample
 }
 
-// isQueued updates the baselines and reports whether a connection shows queuing delay.
-func (p *Path) isQueued(localIP string, stats Stats, nearest Nearest, now time.Time) bool {
-	base, ok := p.baseline[localIP]
+// isQueued updates the baselines and reports whether a connection shows queuing delay that has not expired. Any
+// connection from the same local address can renew it.
+func (p *Path) isQueued(s *trackedSocket, stats Stats, nearest Nearest, now time.Time) bool {
+	base, ok := p.baseline[s.localIP]
 	if !ok || stats.MinRTT < base {
 		base = stats.MinRTT
-		p.baseline[localIP] = base
+		p.baseline[s.localIP] = base
 	}
 	if stats.RTT > base+queueDelay {
-		nearest.record(localIP, base, now)
-		return true
+		nearest.record(s.localIP, base, now)
 	}
-	return nearest.showsQueue(localIP, stats.RTT, now)
+	isDelayed := func(rtt time.Duration) bool {
+		return rtt > base+queueDelay || nearest.showsQueue(s.localIP, rtt, now)
+	}
+	if !isDelayed(stats.RTT) {
+		return false
+	}
+	// The smoothed time of a reused connection stays high for many requests, so undo the smoothing.
+	latest := s.last.RTT + rttSmoothing*(stats.RTT-s.last.RTT)
+	if stats.Sent > s.last.Sent && isDelayed(latest) {
+		nearest.confirm(s.localIP, now)
+	}
+	return now.Before(nearest[s.localIP].expiry())
 }
 
 // Sockets returns the number of tracked connections.

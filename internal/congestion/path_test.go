@@ -74,7 +74,7 @@ func TestQueueIsMeasuredAgainstTheBaseline(t *testing.T) {
 			now := time.Now()
 			connect := func(p *Path, localIP string, minRTT, rtt time.Duration) Sample {
 				p.BeginDial()
-				p.EndDial(fixedSocket{localIP, Stats{Bytes: 1000, RTT: rtt, MinRTT: minRTT}})
+				p.EndDial(fixedSocket{localIP, Stats{Bytes: 1000, Sent: 100, RTT: rtt, MinRTT: minRTT}})
 				return p.Sample(nearest, now)
 			}
 			path := &Path{}
@@ -96,5 +96,49 @@ func TestDeadHostShowsNoCongestion(t *testing.T) {
 	path.EndDial(fixedSocket{stats: Stats{Losses: 5, RTT: time.Minute}})
 	if sample := path.Sample(Nearest{}, time.Now()); sample != (Sample{}) {
 		t.Errorf("sample = %+v, want none", sample)
+	}
+}
+
+func TestQueueExpires(t *testing.T) {
+	const base, queued = 20 * time.Millisecond, 820 * time.Millisecond
+	receive := func(*Stats) {}
+	send := func(s *Stats) { s.Sent += 100 }
+	sendOnFreeLink := func(s *Stats) {
+		send(s)
+		s.RTT += (base - s.RTT) / rttSmoothing
+	}
+	for name, tc := range map[string]struct {
+		// The connection sends through the queue for congested seconds. After that, then is called each second.
+		congested, wantQueued int
+		then                  func(*Stats)
+	}{
+		"brief congestion":                 {congested: 6, then: receive, wantQueued: 15},
+		"long congestion":                  {congested: 31, then: receive, wantQueued: 60},
+		"reused connection on a free link": {congested: 6, then: sendOnFreeLink, wantQueued: 15},
+		"upload through the queue":         {congested: 6, then: send, wantQueued: 100},
+	} {
+		t.Run(name, func(t *testing.T) {
+			socket := &fixedSocket{stats: Stats{RTT: queued, MinRTT: base}}
+			var path Path
+			path.BeginDial()
+			path.EndDial(socket)
+			nearest := Nearest{}
+			start := time.Now()
+			got := 0
+			for second := range 100 {
+				socket.stats.Bytes += 1000
+				if second < tc.congested {
+					send(&socket.stats)
+				} else {
+					tc.then(&socket.stats)
+				}
+				if path.Sample(nearest, start.Add(time.Duration(second)*time.Second)).Queued > 0 {
+					got++
+				}
+			}
+			if got != tc.wantQueued {
+				t.Errorf("samples showed a queue for %d seconds, want %d", got, tc.wantQueued)
+			}
+		})
 	}
 }

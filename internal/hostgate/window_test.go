@@ -533,3 +533,59 @@ func TestWindowReopensAfterCongestion(t *testing.T) {
 		}
 	})
 }
+
+// startOnBusyLink starts a workload of downloads on a link that another program fills for the first six seconds.
+func startOnBusyLink(t *testing.T, w *workload) {
+	w.link.ReceiveOnly = true
+	gates := windowedGates()
+	(&workload{link: w.link, workers: 1, size: endless, rate: 1000}).start(t, gates) // measures the idle link
+	time.Sleep(time.Second)
+	otherProgram, stop := context.WithTimeout(t.Context(), 6*time.Second)
+	t.Cleanup(stop)
+	go w.link.Dial().Deliver(otherProgram, endless, 100*mbit)
+	time.Sleep(100 * ms)
+	w.start(t, gates)
+}
+
+func TestSlowDownloadsRecoverFromBriefCongestion(t *testing.T) {
+	for name, l := range map[string]*link{
+		"short queue": {Rate: 8 * mbit, RTT: 20 * ms, Buffer: 200 * ms},
+		"long queue":  {Rate: 8 * mbit, RTT: 20 * ms, Buffer: time.Second},
+		"1% loss":     {Rate: 8 * mbit, RTT: 20 * ms, Buffer: 400 * ms, Loss: 0.01},
+	} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			w := &workload{link: l, workers: 24, size: endless, rate: 16 << 10}
+			startOnBusyLink(t, w)
+			if _, most := w.activeRange(6 * time.Second); most > 8 {
+				t.Errorf("%d downloads on the full link, want at most 8", most)
+			}
+			time.Sleep(30 * time.Second)
+			if got := w.active.Load(); got != 24 {
+				t.Errorf("%d downloads after the congestion, want 24", got)
+			}
+		}))
+	}
+}
+
+// TestSlowLinkStaysLimitedWhileNothingIsSent lets the measurements expire on a link that the downloads themselves fill.
+func TestSlowLinkStaysLimitedWhileNothingIsSent(t *testing.T) {
+	for name, tc := range map[string]struct {
+		buffer time.Duration
+		size   float64
+		most   int64
+	}{
+		"photos, short queue":      {100 * ms, photo, 5},
+		"photos, long queue":       {time.Second, photo, 5},
+		"large files, short queue": {100 * ms, endless, 10},
+		"large files, long queue":  {time.Second, endless, 10},
+	} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			w := &workload{link: &link{Rate: mbit, RTT: 20 * ms, Buffer: tc.buffer}, workers: 32, size: tc.size}
+			startOnBusyLink(t, w)
+			time.Sleep(time.Minute)
+			if _, most := w.activeRange(2 * time.Minute); most > tc.most {
+				t.Errorf("%d downloads at a time, want at most %d", most, tc.most)
+			}
+		}))
+	}
+}

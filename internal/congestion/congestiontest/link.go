@@ -24,6 +24,9 @@ type Link struct {
 	// Loss is the fraction of packets lost regardless of load. FullLoss is the additional fraction lost when the link
 	// is saturated.
 	Loss, FullLoss float64
+	// ReceiveOnly is set if connections send nothing after Dial, as in an HTTP/1.1 download. They then keep their first
+	// round-trip time.
+	ReceiveOnly bool
 
 	mu sync.Mutex
 	// demand is the sum of the rates that the connections would reach on an idle link.
@@ -55,7 +58,7 @@ func (l *Link) Dial() *Conn {
 	rtt := l.rtt()
 	l.mu.Unlock()
 	time.Sleep(rtt)
-	return &Conn{link: l, stats: congestion.Stats{Bytes: 1, RTT: rtt, MinRTT: rtt}}
+	return &Conn{link: l, stats: congestion.Stats{Bytes: 1, Sent: 1, RTT: rtt, MinRTT: rtt}}
 }
 
 // Deliver simulates transferring size bytes at up to maxRate bytes per second. It reports whether it finished before
@@ -89,8 +92,11 @@ func (c *Conn) advance(remaining, rate float64) float64 {
 	}
 	bytes := min(rate*step.Seconds(), remaining)
 	c.stats.Bytes += uint64(bytes)
-	c.stats.RTT = l.rtt()
-	c.stats.MinRTT = min(c.stats.MinRTT, c.stats.RTT)
+	if !l.ReceiveOnly {
+		c.stats.Sent++
+		c.stats.RTT = l.rtt()
+		c.stats.MinRTT = min(c.stats.MinRTT, c.stats.RTT)
+	}
 	for l.packetsLost += loss * bytes / packetSize; l.packetsLost >= 1; l.packetsLost-- {
 		c.stats.Losses++
 	}
