@@ -3,6 +3,8 @@ package submit
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"io"
 	"os"
@@ -10,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/minio/crc64nvme"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
@@ -28,6 +32,7 @@ const longOutput = 16 << 20
 type pipeWriter struct {
 	w            io.Writer
 	written      int64
+	crc          uint64
 	used, closed bool
 }
 
@@ -37,12 +42,23 @@ func (p *pipeWriter) Write(data []byte) (int, error) {
 		growPipe(p.w)
 	}
 	p.written += int64(n)
+	p.crc = crc64nvme.Update(p.crc, data[:n])
 	p.used = true
 	p.closed = errors.Is(err, syscall.EPIPE)
 	if errors.Is(err, syscall.ENOSPC) {
 		return n, errcode.Errorf(errcode.StoreFull, "no space left for standard output")
 	}
 	return n, err
+}
+
+// verify compares the output with the bytes that t received. The output was read from a file, which another program may
+// have changed before or after the transfer verified it.
+func (p *pipeWriter) verify(t *pb.Transfer) error {
+	received := t.GetChecksums().GetCrc64Nvme()
+	if received == "" || received == base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, p.crc)) {
+		return nil
+	}
+	return errcode.Errorf(errcode.StoreCorrupt, "temporary file was modified during the download, so the output must not be used")
 }
 
 // ToStdout streams a download to standard output, then deletes the transfer and its file.
@@ -115,7 +131,7 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	if err != nil {
 		return err
 	}
-	return os.Remove(place.NameInStore(want.GetDestination().GetUrl()))
+	return errors.Join(out.verify(last), os.Remove(place.NameInStore(want.GetDestination().GetUrl())))
 }
 
 // mayHaveDiscarded reports whether a download to standard output may be larger than its on-disk buffer, in which case
