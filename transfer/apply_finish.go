@@ -70,11 +70,12 @@ func (m *machine) mismatched(err *errcode.Error) {
 func (m *machine) publish() {
 	m.Phase = PhaseCompleting
 	m.persist()
-	m.complete(m.Gen.Found && len(m.Digests()) == 0)
+	// Another program may have changed a local file since its bytes were hashed.
+	m.complete(m.Gen.Found || (m.Traits.ReadBack && m.hasAnyChecksum()))
 }
 
-// complete publishes the object. If check is true, the parts are verified first, which is necessary if another node
-// took over the transfer or an earlier attempt to publish was interrupted.
+// complete publishes the object. If check is true, the parts are verified first, which is also necessary if another
+// node took over the transfer or an earlier attempt to publish was interrupted.
 func (m *machine) complete(check bool) {
 	m.do(m.completeEffect(check))
 }

@@ -28,6 +28,9 @@ func (s *State) Digests() []string {
 	return names
 }
 
+// hasAnyChecksum reports whether the result has a checksum that was declared, requested or sent by the server.
+func (s *State) hasAnyChecksum() bool { return s.wantsSHA256() || s.Gen.ServerChecksum.Algorithm != "" }
+
 // HashesOnTheFly reports whether digests must be computed during the download, using a single connection, because the
 // destination cannot be read back before it is published.
 func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Digests()) > 0 }

@@ -250,7 +250,7 @@ func (o *Objects) Complete(_ context.Context, up backend.Upload, parts []backend
 		return backend.Info{}, fail("complete", up.Name, storage.ErrExists)
 	}
 	for _, p := range parts {
-		if opts.CheckIfModified && crc64nvme.Checksum(u.parts[p.Number].data) != p.CRC64 {
+		if opts.Check && crc64nvme.Checksum(u.parts[p.Number].data) != p.CRC64 {
 			delete(u.parts, p.Number)
 		}
 		if u.parts[p.Number].Part != p {

@@ -338,8 +338,6 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 	to.Size = e.Size
 	to.Replace = e.Replace
 	to.Check = e.Check
-	// The checksum does not cover changes to bytes that were hashed during the download.
-	to.CheckIfModified = t.state.Gen.HashedBytes > 0 && t.state.Gen.Discarded == 0
 	to.NoCRC64 = t.state.Gen.ServerSide
 	if to.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
 		t.copyFile(ctx, to)

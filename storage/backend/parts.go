@@ -129,12 +129,10 @@ type CompleteOptions struct {
 	TrustServer bool
 	// OnlyCondition disables the client-side existence check. It is used to test whether a server supports conditional writes.
 	OnlyCondition bool
-	// Check verifies the parts again before publishing, if the store does not do so automatically.
-	// A modified part results in ErrPartLost. Callers should set it when they did not just write
-	// the parts themselves.
+	// Check verifies the content again just before publishing, if the store does not do so automatically. Modified
+	// content results in ErrPartLost. Callers should set it when they did not just write the parts themselves, or when
+	// the object must have a checksum that they verified.
 	Check bool
-	// CheckIfModified is like Check, but only if another program may have changed a local file since its parts were written.
-	CheckIfModified bool
 	// Metadata, Inherited and Header are stored with the object; see [BeginOptions]. The permissions of a local file are limited by
 	// the umask and by those of the file it replaces.
 	Metadata  content.Metadata

@@ -23,6 +23,8 @@ type File struct {
 	memory Memory
 	data   []byte
 	crc    uint64
+	// hasChecksum is set if the content was compared with an expected checksum.
+	hasChecksum bool
 }
 
 // Load waits for a buffer and reads a file into it. The caller must release the file. Load returns [ErrTooLarge]
@@ -48,7 +50,7 @@ func Load(ctx context.Context, memory Memory, r *Reader) (*File, error) {
 		memory.Put(buffer)
 		return nil, err
 	}
-	return &File{memory: memory, data: buffer[:r.size], crc: r.CRC64()}, nil
+	return &File{memory: memory, data: buffer[:r.size], crc: r.CRC64(), hasChecksum: len(r.checks) > 0}, nil
 }
 
 // FileOf returns a File backed by data, which remains owned by the caller. The File must not be released.

@@ -50,6 +50,7 @@ func Publish(ctx context.Context, f *File, to Target) (backend.Info, error) {
 		data = f.data
 		to.Size = int64(len(data))
 		to.CRC64 = f.crc
+		to.Check = to.Check || f.hasChecksum
 	}
 	if store, ok := to.Backend.(backend.PartWriter); ok {
 		return store.Put(ctx, to.At, data, to.CompleteOptions)

@@ -25,7 +25,8 @@ const (
 
 // Backend implements [backend.FileSystem] for a node's local files. Create one with [New].
 //
-// Every upload is fully described by its partial file and its journal, so another process can resume it at any time.
+// A Backend keeps only its configuration between calls. Every upload is fully described by its partial file and its
+// journal, so another process can resume it at any time.
 type Backend struct {
 	guard backend.Guard
 	// mounts may be nil.
@@ -40,7 +41,6 @@ type Backend struct {
 	buffers         *backend.BufferPool
 	syncs           *dirSync
 	folders         *folders
-	writeGuards     *writeGuards
 	// top, if set, is the folder below which symlinks are not followed.
 	top string
 	// umask is the mask for new files and folders. ownUmask is the umask of the process, which the
@@ -84,19 +84,18 @@ func New(cfg Config) (*Backend, error) {
 	}
 	mask := Umask()
 	return &Backend{
-		roots:       cfg.Roots,
-		mounts:      cfg.Mounts,
-		anchors:     anchors,
-		lastMount:   new(atomic.Pointer[knownMount]),
-		buffers:     cfg.Buffers,
-		syncs:       newDirSync(),
-		folders:     newFolders(),
-		writeGuards: newWriteGuards(),
-		umask:       mask,
-		ownUmask:    mask,
-		group:       OwnGroup,
-		bootTag:     currentBootTag,
-		isRemote:    isRemote,
+		roots:     cfg.Roots,
+		mounts:    cfg.Mounts,
+		anchors:   anchors,
+		lastMount: new(atomic.Pointer[knownMount]),
+		buffers:   cfg.Buffers,
+		syncs:     newDirSync(),
+		folders:   newFolders(),
+		umask:     mask,
+		ownUmask:  mask,
+		group:     OwnGroup,
+		bootTag:   currentBootTag,
+		isRemote:  isRemote,
 	}, nil
 }
 
@@ -161,7 +160,6 @@ func (o *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 		return backend.Upload{}, o.fail(op, name, err)
 	}
 	p.uploadBegun(up.ID)
-	o.writeGuards.remove(up) // it would describe an earlier file of the same name
 	return up, nil
 }
 
@@ -285,7 +283,6 @@ func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	}
 	defer p.Close()
 	p.uploadEnded(up.ID)
-	o.writeGuards.remove(up)
 	if err := p.removeUpload(up.ID); err != nil {
 		return o.fail(op, up.Name, err)
 	}

@@ -139,7 +139,7 @@ func die(t *testing.T, o *Backend, up backend.Upload, parts []backend.Part, opts
 	defer c.close()
 	c.file, err = p.openFile(up.ID, os.O_RDWR, 0)
 	if err == nil {
-		err = c.prepare(t.Context(), parts)
+		err = c.prepare(parts)
 	}
 	switch {
 	case err != nil:

@@ -34,8 +34,6 @@ type folder struct {
 	inMemory func() bool
 	// isView returns the cached result of [disk.IsFUSEView] for the folder.
 	isView func() bool
-	// isRemote reports whether the folder is on a network or FUSE file system.
-	isRemote func() bool
 	// defaultACL returns the ACL that new entries inherit, or nil.
 	defaultACL func() []byte
 	// bootTag is the tag that [Backend.growingName] adds to the names of partial files in this folder. It is empty
@@ -45,7 +43,7 @@ type folder struct {
 	// The following fields are guarded by folders.mu. The last user closes the folder, unless
 	// uploads in it are expected to continue soon.
 	users   int
-	uploads map[string]bool
+	uploads map[string]*sync.Mutex
 	// closeScheduled is true while a call to closeUnused is pending.
 	closeScheduled, closed bool
 }
@@ -55,7 +53,6 @@ func newFolder(root *os.Root) (*folder, error) {
 	f := &folder{Root: root, opened: time.Now()}
 	f.inMemory = sync.OnceValue(func() bool { return isInMemory(f.handle) })
 	f.isView = sync.OnceValue(func() bool { return volumeOf(f.info) == 0 && disk.IsFUSEView(root.Name()) })
-	f.isRemote = sync.OnceValue(func() bool { return volumeOf(f.info) == 0 && isRemote(root.Name()) })
 	f.defaultACL = sync.OnceValue(func() []byte { return readDefaultACL(root.Name()) })
 	var err error
 	// Open with nonBlock, because package os would otherwise spend four system calls setting and clearing O_NONBLOCK.
@@ -178,14 +175,18 @@ func (p *objectFolder) expectPut() {
 	p.folders.lastPut = p.folder
 }
 
-// uploadBegun marks an upload as active in the folder until uploadEnded is called.
-func (p *objectFolder) uploadBegun(id string) {
+// uploadBegun marks an upload as active in the folder until uploadEnded is called. It returns the lock shared by the
+// upload's writers.
+func (p *objectFolder) uploadBegun(id string) *sync.Mutex {
 	p.folders.mu.Lock()
 	defer p.folders.mu.Unlock()
 	if p.uploads == nil {
-		p.uploads = map[string]bool{}
+		p.uploads = map[string]*sync.Mutex{}
 	}
-	p.uploads[id] = true
+	if p.uploads[id] == nil {
+		p.uploads[id] = &sync.Mutex{}
+	}
+	return p.uploads[id]
 }
 
 func (p *objectFolder) uploadEnded(id string) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"slices"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -17,7 +16,7 @@ import (
 // Complete implements [backend.PartWriter].
 //
 // The steps are ordered so that the process may crash at any point and any process may repeat them. First the partial
-// file is verified, labeled with the token, synced and closed. Then it is renamed to the object's name. If the system
+// file is labeled with the token, synced, closed and verified. Then it is renamed to the object's name. If the system
 // has no non-replacing rename, the partial file is hard-linked to that name and then unlinked; while both names exist,
 // they refer to the same file. Finally the journal is removed and the folder is synced. Small files share both syncs.
 //
@@ -39,7 +38,7 @@ func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if err := checkToken(op, up.Name, opts.Token); err != nil {
 		return backend.Info{}, err
 	}
-	c := &publisher{o: o, objectFolder: p, op: op, up: up, opts: opts, writes: o.writeGuards.remove(up)}
+	c := &publisher{o: o, objectFolder: p, op: op, up: up, opts: opts}
 	defer c.close()
 	c.file, err = p.openFile(up.ID, os.O_RDWR, 0)
 	switch {
@@ -48,9 +47,15 @@ func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	case err != nil:
 		err = noUpload(op, up, err)
 	default:
-		err = c.prepare(ctx, parts)
+		err = c.prepare(parts)
+		if opts.Check {
+			c.unverified = parts
+		}
 		if err == nil && c.sharesSync() {
 			return c.finishInRound(ctx)
+		}
+		if err == nil {
+			err = c.check(ctx)
 		}
 		if err == nil {
 			err = o.syncs.Change(p, func() error { return c.publish(ctx) })
@@ -71,8 +76,8 @@ type publisher struct {
 	opts backend.CompleteOptions
 	// file is the partial file, or the published object.
 	file *os.File
-	// writes is nil if this process did not write the partial file.
-	writes *writeGuard
+	// unverified holds the parts that must be read again before the file is published.
+	unverified []backend.Part
 	// noJournal is true if there is no journal to remove.
 	noJournal bool
 	// labeled is true if the upload token was stored in the file's extended attributes during this call.
@@ -139,9 +144,9 @@ func (c *publisher) isOurs(ctx context.Context) (bool, error) {
 	return sum == (contentSum{c.opts.Size, c.opts.CRC64}), err
 }
 
-// prepare verifies the partial file and sets its final size, times and mode. It also syncs the file, unless a round
-// does that.
-func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
+// prepare compares parts with the journal, and sets the partial file's final size, times and mode. It also syncs the
+// file, unless a round does that.
+func (c *publisher) prepare(parts []backend.Part) error {
 	partial, err := c.file.Stat()
 	if err != nil {
 		return c.o.fail(c.op, c.up.Name, err)
@@ -160,14 +165,7 @@ func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 		return noUpload(c.op, c.up, err)
 	}
 	c.noJournal = known.noJournal
-	unverified, err := checkParts(c.op, c.up.Name, parts, known.all(), c.opts)
-	if err != nil {
-		return err
-	}
-	if c.opts.Check || (c.opts.CheckIfModified && !c.writes.isUnmodified(partial)) {
-		unverified = parts
-	}
-	if err := c.check(ctx, unverified); err != nil {
+	if c.unverified, err = checkParts(c.op, c.up.Name, parts, known.all(), c.opts); err != nil {
 		return err
 	}
 	if err := c.trim(partial.Size()); err != nil {
@@ -201,29 +199,6 @@ func (c *publisher) reopen(syncErr error) error {
 		return noUpload(c.op, c.up, err)
 	}
 	return nil
-}
-
-// check rereads parts and verifies their checksums.
-func (c *publisher) check(ctx context.Context, parts []backend.Part) error {
-	if len(parts) == 0 {
-		return nil
-	}
-	intact, err := c.o.intact(ctx, c.file, parts, nil)
-	if err != nil {
-		return disk.Error(c.op, c.up.Name, storage.ErrUnavailable, err)
-	}
-	if len(intact) == len(parts) {
-		return nil
-	}
-	err = errors.New("partial file was modified after it was written")
-	for _, part := range parts {
-		if !slices.Contains(intact, part) {
-			// Mark the part as damaged in the journal. Otherwise a later sync would mark it as
-			// durable.
-			err = errors.Join(err, c.o.addEntry(c.objectFolder, c.file, c.up.ID, backend.Part{Number: part.Number, Offset: part.Offset}))
-		}
-	}
-	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: backend.ErrPartLost, Err: err}
 }
 
 // trim truncates the file to its final size. The file may be longer because of preallocated space or parts left over
@@ -352,6 +327,9 @@ func (f *partialFile) content() (*os.File, int64) {
 func (f *partialFile) endWrite(err error) { f.err = f.reopen(err) }
 
 func (f *partialFile) rename() {
+	if f.err == nil {
+		f.err = f.check(f.ctx)
+	}
 	if f.err == nil {
 		f.err = f.publish(f.ctx)
 	}

@@ -129,6 +129,9 @@ func (f *wholeFile) endWrite(err error) {
 
 func (f *wholeFile) rename() {
 	f.endWrite(nil) // in-memory files are not synced
+	if f.err == nil && f.opts.Check {
+		f.err = f.checkWhole(f.ctx)
+	}
 	if f.err == nil {
 		f.err = f.publish(f.ctx)
 	}

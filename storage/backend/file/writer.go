@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"sync"
 	"syscall"
 
 	"github.com/minio/crc64nvme"
@@ -31,8 +32,9 @@ type partWriter struct {
 	p    *objectFolder
 	file *os.File
 	up   backend.Upload
-	// guard is shared by all writers of the upload.
-	guard *writeGuard
+	// writing serializes writes to the file. This is only to save CPU time: Linux allows one write per file at a time
+	// and makes other writers spin.
+	writing *sync.Mutex
 	// number and offset give the position of the part, and size is its maximum length.
 	number       int
 	offset, size int64
@@ -93,19 +95,19 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		_ = p.Close()
 		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
 	}
-	p.uploadBegun(up.ID) // the folder may have been reopened since Begin
+	writing := p.uploadBegun(up.ID) // the folder may have been reopened since Begin
 	return &partWriter{
-		o:      o,
-		p:      p,
-		file:   file,
-		up:     up,
-		guard:  o.writeGuards.get(up, p.isRemote()),
-		buf:    buf,
-		number: beginning.Number,
-		offset: beginning.Offset,
-		size:   size,
-		length: beginning.Size,
-		crc:    beginning.CRC64,
+		o:       o,
+		p:       p,
+		file:    file,
+		up:      up,
+		writing: writing,
+		buf:     buf,
+		number:  beginning.Number,
+		offset:  beginning.Offset,
+		size:    size,
+		length:  beginning.Size,
+		crc:     beginning.CRC64,
 	}, nil
 }
 
@@ -143,9 +145,9 @@ func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 // flush writes the buffer. After an error the buffer keeps its content.
 func (w *partWriter) flush(op string) (err error) {
 	defer w.o.convert(w.up.Name, &err)
-	err = w.guard.write(w.file, func() error {
-		return writeAt(w.file, w.buf[:w.buffered], w.offset+w.length-int64(w.buffered), w.sparse)
-	})
+	w.writing.Lock()
+	defer w.writing.Unlock()
+	err = writeAt(w.file, w.buf[:w.buffered], w.offset+w.length-int64(w.buffered), w.sparse)
 	if errors.Is(err, syscall.EPERM) {
 		return disk.Invalid(op, w.up.Name, "file system supports only sequential writes; for an rclone mount, use --vfs-cache-mode writes")
 	}
