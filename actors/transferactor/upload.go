@@ -178,6 +178,11 @@ func (t *transferActor) upload() upload.Upload {
 	if source := t.state.Gen.Metadata; source.HasMode {            // the source is on another server
 		u.Mode = func() fs.FileMode { return fs.FileMode(source.ModeOrZero()) }
 	}
+	if spec.Source.Scheme().IsLocal() && !u.Outgoing.Spooled {
+		source := spec.Source.Place
+		name := spec.Outgoing.Name
+		u.FolderModes = func() []fs.FileMode { return upload.LocalFolderModes(source.Path(), name) }
+	}
 	pin := &u.Outgoing.SourcePin
 	pin.Modified = cmp.Or(pin.Original, pin.Modified) // the modification time to set on the server
 	switch {

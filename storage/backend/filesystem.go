@@ -9,6 +9,12 @@ import (
 // FolderBits are the mode bits that control access to a folder.
 const FolderBits = fs.ModePerm | fs.ModeSticky
 
+// IsPrivateFolder reports whether a folder's mode lacks any of the group and other bits that the usual umask leaves set.
+func IsPrivateFolder(mode fs.FileMode) bool {
+	const othersListing = 0o055
+	return mode&othersListing != othersListing
+}
+
 // FileSystem is a [PartWriter] for local folders, with support for symlinks, hard links and permissions. Token
 // arguments are used to name temporary files, as in [CompleteOptions].
 type FileSystem interface {

@@ -35,6 +35,8 @@ type Target struct {
 	HasAll bool
 	// inherits is true if [Inherit] set the metadata.
 	inherits bool
+	// duplicate is true if the target is written by [Duplicate].
+	duplicate bool
 }
 
 // Publish writes a file, which appears under its name only once it is complete. The target's size and checksum are
@@ -119,6 +121,7 @@ func (to *Target) upload() (*upload.Upload, error) {
 		Replace:     to.Replace,
 		Mode:        func() fs.FileMode { return fs.FileMode(to.Metadata.ModeOrZero()) },
 		ExactMode:   to.ExactMode,
+		Duplicate:   to.duplicate,
 		Connections: 1,
 		Outgoing: request.Outgoing{
 			InPlace:   to.InPlace,

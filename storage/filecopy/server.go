@@ -81,7 +81,8 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 		return duplicateInParts(ctx, from, store, to)
 	}
 	to.Metadata = content.Metadata{ModTime: from.Version.ModTime}
-	if from.At.Scheme().SSH { // other protocols do not report permissions
+	to.duplicate = true
+	if from.At.Scheme().SSH {
 		req := from.At.Request()
 		req.Method = http.MethodHead
 		resp, err := from.Backend.Open(ctx, req)
@@ -90,6 +91,13 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 		}
 		_ = resp.Body.Close() // the body is empty
 		to.Metadata = resp.Metadata()
+	} else if server, ok := from.Backend.(backend.ModeSetter); ok { // FTP reports permissions only on request
+		info, err := server.Describe(ctx, from.At)
+		if err != nil {
+			return err
+		}
+		to.Metadata.Mode = uint32(info.Mode)
+		to.Metadata.HasMode = info.Mode != 0
 	}
 	return stream(ctx, to, func(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 		req := from.At.Request()

@@ -6,65 +6,22 @@ import (
 	"time"
 
 	"godwit/transfer/content"
-	"godwit/transfer/place"
 )
-
-// allMayWrite is the world-writable bit, which file systems and servers without permissions usually report for every file.
-const allMayWrite = 0o002
-
-// hasModes reports whether files with scheme s have permission bits.
-func hasModes(s place.Scheme) bool { return s.IsLocal() || s.SSH }
 
 // SetsModes reports whether the sync may change the permissions of existing destination files.
 func (r *Rules) SetsModes() bool {
-	return r.Perms || (r.SourceScheme.IsLocal() && r.DestinationScheme.IsLocal())
+	return r.Perms || (r.SourceScheme.HasModes() && (r.DestinationScheme.IsLocal() || r.DestinationScheme.Chmods))
 }
 
-// WatchesModes reports whether the sync does not copy permissions and should therefore warn when they differ.
-func (r *Rules) WatchesModes() bool {
-	return !r.SetsModes() && !r.RemoveSource && !r.Outbox && hasModes(r.SourceScheme) && hasModes(r.DestinationScheme)
-}
-
-// hasNewModeMismatch reports whether to warn that the source and destination have different permissions.
-func (r *Rules) hasNewModeMismatch(e *Entry, s, d *content.Version, last *Entry) bool {
-	const (
-		usualUmask  = 0o022
-		ownerAccess = 0o700
-	)
-	if !r.WatchesModes() || s == nil || d == nil || s.Mode == 0 || d.Mode == 0 || (e.Action == NoAction && !e.IsInSync()) {
-		return false
-	}
-	// Commands such as cp do not remember earlier warnings, so warn only when a file is copied. Otherwise every
-	// invocation would repeat the warning.
-	if r.CompareMode != CompareIfCheaper && e.Action != Copy {
-		return false
-	}
-	differing := (s.Mode ^ d.Mode) &^ (s.Mode & usualUmask)
-	if e.Action == Copy && r.DestinationScheme.IsLocal() { // a new file never gets more permissions than its source
-		differing &= s.Mode &^ ownerAccess
-	}
-	if last != nil && last.Synced != nil && last.Synced.Source.Mode != 0 && last.Synced.Destination.Mode != 0 {
-		return differing != 0 && !last.Synced.hasModes(s, d)
-	}
-	return differing != 0 && (s.Mode|d.Mode)&allMayWrite == 0
-}
-
-// lostPermissions reports whether the copy lost read or execute permissions that a typical umask would preserve.
-func (s *Synced) lostPermissions() bool {
-	const othersReadOrAnyExecute = 0o115
-	if s == nil || s.Destination.Mode == 0 || (s.Source.Mode|s.Destination.Mode)&allMayWrite != 0 {
-		return false
-	}
-	return s.Source.Mode&^s.Destination.Mode&othersReadOrAnyExecute != 0
-}
-
-func (s *Synced) hasModes(source, destination *content.Version) bool {
-	return s.Source.Mode == source.Mode && s.Destination.Mode == destination.Mode
+// SourceModeChanged reports whether a source file's permissions differ from those that an earlier run recorded.
+func (r *Rules) SourceModeChanged(source uint32, was *Synced) bool {
+	return r.SetsModes() && was != nil && was.Source.Mode != 0 && was.Source.Mode != source
 }
 
 // Mode returns the permissions to set on an existing destination file. By default it only revokes group and other access.
 func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	const notOwner = 0o077
+	isLocal := r.SourceScheme.IsLocal() && r.DestinationScheme.IsLocal()
 	switch {
 	case !r.SetsModes(), source == 0 && r.SourceScheme.SSH: // the server reports no permissions
 		return destination
@@ -73,8 +30,17 @@ func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	case was != nil && was.Source.Mode == source:
 		// The source's permissions have not changed. If the user has since granted more access to the copy, keep it.
 		return destination
+	case !isLocal && !r.SourceModeChanged(source, was):
+		// Web pages are often deployed from private temporary files, and must stay public.
+		return destination
 	}
 	return destination &^ (notOwner &^ source)
+}
+
+// needsModeCheck reports whether the mode of a file that is in sync must be corrected or recorded. A listing may lack
+// the destination's mode, as on FTP.
+func (r *Rules) needsModeCheck(s, d *content.Version, was *Synced) bool {
+	return r.Mode(s.Mode, d.Mode, was) != d.Mode || (s.Mode != 0 && r.SourceModeChanged(s.Mode, was))
 }
 
 // StoredAgain reports whether the source object was uploaded again with the same content since it was last synced. Its

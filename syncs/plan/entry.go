@@ -301,8 +301,6 @@ type Counts struct {
 	// Withheld counts the marker files that are waiting to be copied. Unpaired counts the files that have no marker
 	// file, and the marker files that cover no files.
 	Withheld, Unpaired int64
-	// Narrowed counts the copies that have fewer read or execute permissions than their source.
-	Narrowed int64
 	// Outdated counts the files that changed or disappeared after being listed. SizeMismatches counts the size mismatch warnings.
 	Outdated, SizeMismatches int64
 	// ComparedBytes is the number of bytes downloaded to compare files.
@@ -346,9 +344,6 @@ func (c *Counts) Count(e *Entry, run int64) {
 		c.Withheld++
 	} else if e.Withheld {
 		c.Unpaired++
-	}
-	if e.IsInSync() && e.OutcomeIn(run) == New && e.Synced.lostPermissions() {
-		c.Narrowed++
 	}
 	if e.Blocked() {
 		c.Blocked++
@@ -401,7 +396,6 @@ func (c *Counts) addTimes(n int64, o *Counts) {
 	c.Renamed.Add(times(o.Renamed))
 	c.UnremovedBytes += n * o.UnremovedBytes
 	c.Misnamed += n * o.Misnamed
-	c.Narrowed += n * o.Narrowed
 	c.Outdated += n * o.Outdated
 	c.SizeMismatches += n * o.SizeMismatches
 	c.ComparedBytes += n * o.ComparedBytes

@@ -49,15 +49,10 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 	if !e.IsInSync() || s.Kind != content.Regular {
 		return
 	}
-	if r.WatchesModes() && !e.Synced.hasModes(s, d) { // warn only once
-		e.Synced = clone(e.Synced)
-		e.Synced.Source.Mode = s.Mode
-		e.Synced.Destination.Mode = d.Mode
-	}
 	switch {
 	case r.Unverified(e):
 		e.reopen(Verify, s, d, was)
-	case !exact && r.Mode(s.Mode, d.Mode, was) != d.Mode:
+	case !exact && r.needsModeCheck(s, d, was):
 		e.reopen(Stat, s, d, was)
 	case e.Synced.Verified != r.checksumID(e.Path):
 		// The user has removed the file's expected checksum, so forget that the file was verified against it.

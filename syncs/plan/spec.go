@@ -409,7 +409,7 @@ func normalizeModes(s *Spec) *errcode.Error {
 			"omit this option to skip them, or follow them")
 	case s.Links.Follows() && !ShowsLinks(source):
 		return errcode.Invalid(errcode.Field, "links", "symlinks can be followed only in local, SFTP and FTP sources; omit this option")
-	case s.Perms && !(hasModes(source) && hasModes(destination)):
+	case s.Perms && !(source.HasModes() && destination.HasModes()):
 		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders and SFTP servers; omit this option")
 	}
 	return nil

@@ -36,7 +36,7 @@ func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Ver
 		if err != nil {
 			return v, err
 		}
-		return a.keepModeOnServer(ctx, e, v, fs.ModePerm)
+		return a.keepModeOnServer(ctx, e, v, false)
 	}
 	mode := v.Mode
 	if a.source.Local == nil {
@@ -70,12 +70,36 @@ func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Ver
 	return a.written(ctx, e.Path, v.Size)
 }
 
-// keepModeOnServer sets the mode of a remote file to the mode required by the sync's rules, masked by limit.
-func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *plan.Entry, v content.Version, limit fs.FileMode) (content.Version, error) {
+// revokeAccess tightens the mode of a remote file that is about to be replaced. The new file inherits that mode, and a
+// file that was made private must not be accessible to others until its mode is corrected.
+func (a *attributeKeeper) revokeAccess(ctx context.Context, e *plan.Entry) error {
+	if e.Destination == nil {
+		return nil
+	}
+	_, err := a.keepModeOnServer(ctx, e, *e.Destination, true)
+	return err
+}
+
+// keepModeOnServer sets the mode of a remote file to the mode required by the sync's rules. If onlyRevoke is set, it
+// adds no permissions.
+func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *plan.Entry, v content.Version, onlyRevoke bool) (content.Version, error) {
 	x := a.destination
 	setter, ok := x.Backend.(backend.ModeSetter)
-	mode := a.rules.Mode(e.Source.Mode, v.Mode, e.Synced) & uint32(limit)
-	if !ok || mode == v.Mode {
+	if !ok {
+		return v, nil
+	}
+	if !x.Scheme.HasModes() && a.rules.SourceModeChanged(e.Source.Mode, e.Synced) {
+		info, err := setter.Describe(ctx, x.At(e.Path))
+		if err != nil {
+			return v, err
+		}
+		v.Mode = uint32(info.Mode)
+	}
+	mode := a.rules.Mode(e.Source.Mode, v.Mode, e.Synced)
+	if onlyRevoke {
+		mode &= v.Mode
+	}
+	if mode == v.Mode {
 		return v, nil
 	}
 	if err := a.guard.check(ctx); err != nil {
@@ -85,6 +109,7 @@ func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *plan.Entry, v
 	case err == nil:
 		v.Mode = mode
 	case backend.IsMissing(err):
+	case !a.rules.Perms && errcode.Has(err, errcode.Status): // like some file systems, some servers have no modes
 	case a.rules.Outbox:
 		a.refusal = err
 	default:

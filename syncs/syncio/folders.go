@@ -41,9 +41,6 @@ const (
 	ownerListing = 0o500
 	// ownerAccess also lets the sync modify a folder's contents.
 	ownerAccess = 0o700
-	// othersListing is the group and other mode bits that the usual umask leaves set. A folder that lacks any of them
-	// is considered private.
-	othersListing = 0o055
 )
 
 // foldersOf yields a path's ancestor folders, each with a trailing slash, starting with "" for the root.
@@ -71,7 +68,7 @@ func (x *side) prepareFolders(ctx context.Context, path string, model *side, ori
 			return err
 		}
 	}
-	if !x.hasModes() || !model.hasModes() || x.prepared.isDone(lastFolderOf(path)) {
+	if !x.takesFolderModes(model) || x.prepared.isDone(lastFolderOf(path)) {
 		return nil
 	}
 	originals := slices.Collect(foldersOf(original))
@@ -84,9 +81,13 @@ func (x *side) prepareFolders(ctx context.Context, path string, model *side, ori
 	return nil
 }
 
-func (x *side) hasModes() bool {
-	_, onServer := x.Backend.(backend.ModeSetter)
-	return onServer || x.Local != nil
+// takesFolderModes reports whether x's new folders get their modes from model. On FTP, that applies only to backups,
+// because other new files get the server's default mode.
+func (x *side) takesFolderModes(model *side) bool {
+	if x.holdsBackups && x.Scheme.Chmods && model.Scheme.Chmods {
+		return true
+	}
+	return x.Scheme.HasModes() && model.Scheme.HasModes()
 }
 
 func (x *side) prepareFolder(ctx context.Context, folder string, model *side, original string, exact bool) error {
@@ -102,7 +103,7 @@ func (x *side) prepareFolder(ctx context.Context, folder string, model *side, or
 		return err
 	}
 	switch server, onServer := x.Backend.(backend.ModeSetter); {
-	case onServer && !exact && mode&othersListing == othersListing:
+	case onServer && !exact && !backend.IsPrivateFolder(mode):
 		// The folder is not private, so let the upload create it with the default mode. Creating it here would cost an
 		// extra round trip for each directory level.
 	case onServer:

@@ -77,6 +77,8 @@ type side struct {
 	clock  time.Time
 	// sftp is the server of the scheme sftp.
 	sftp *sftptest.Server
+	// ftp is the server of the scheme ftp.
+	ftp *ftptest.Server
 }
 
 func (w *world) serve(handler http.Handler) (addr string) {
@@ -117,7 +119,8 @@ func (w *world) side(scheme, name string) *side {
 	case "webdav":
 		p.Place = place.Of("webdav://" + w.serve(&webdav.Handler{FileSystem: webdav.Dir(top), LockSystem: webdav.NewMemLS()}) + "/")
 	case "ftp":
-		p.Place = place.Of("ftp://" + ftptest.New(w.T, top).Addr + "/")
+		p.ftp = ftptest.New(w.T, top)
+		p.Place = place.Of("ftp://" + p.ftp.Addr + "/")
 		p.Headers = backendtest.Login(ftptest.User, ftptest.Password)
 	case "sftp":
 		server := sftptest.New(w.T, top, nil)

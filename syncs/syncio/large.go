@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io/fs"
 	"slices"
 	"time"
 
@@ -37,13 +36,7 @@ func (c *copier) prepareLarge(ctx context.Context, e *plan.Entry) error {
 	if c.destination.Local != nil {
 		return c.destination.Local.MakeFolder(ctx, c.destination.At(e.Path))
 	}
-	if e.Destination == nil {
-		return nil
-	}
-	// Tighten the old file's mode before replacing it. The new file inherits that mode until Finish corrects it, and a
-	// file that was made private must not be accessible to others in the meantime.
-	_, err := c.verifier.attributes.keepModeOnServer(ctx, e, *e.Destination, fs.FileMode(e.Destination.Mode))
-	return err
+	return c.verifier.attributes.revokeAccess(ctx, e)
 }
 
 // KeepNewer fails a large file's entry if the run was delayed and the transfer would replace a file written after the

@@ -4,8 +4,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
-	"time"
 
 	"godwit/internal/faulttest"
 	"godwit/storage/backend"
@@ -13,7 +13,6 @@ import (
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
 )
 
 var endsWithSFTP = [][2]string{{"file", "sftp"}, {"sftp", "file"}, {"sftp", "sftp"}}
@@ -222,53 +221,111 @@ func TestLargeSecretDoesNotInheritAWiderMode(t *testing.T) {
 	}
 }
 
-func TestNarrowedCopyIsCounted(t *testing.T) {
+// newPairWithModes is like newPair, but an FTP destination supports permissions.
+func newPairWithModes(t *testing.T, source, destination string) *pair {
+	p := newPair(t, source, destination)
+	if p.to.ftp != nil {
+		p.to.ftp.Modes = true
+	}
+	return p
+}
+
+func TestSourceThatBecomesPrivateRevokesAccess(t *testing.T) {
+	for name, c := range map[string]struct {
+		// sources holds the source's mode in each run. The copy is given the mode copied after the first run.
+		sources         []fs.FileMode
+		copied, want    fs.FileMode
+		edited, noIndex bool
+	}{
+		"chmod":                      {sources: []fs.FileMode{0o644, 0o600}, copied: 0o644, want: 0o600},
+		"chmod and edit":             {sources: []fs.FileMode{0o644, 0o600}, copied: 0o644, edited: true, want: 0o600},
+		"left to the group":          {sources: []fs.FileMode{0o644, 0o640}, copied: 0o644, want: 0o640},
+		"private again":              {sources: []fs.FileMode{0o600, 0o644, 0o600}, copied: 0o644, want: 0o600},
+		"opened on purpose":          {sources: []fs.FileMode{0o600, 0o600}, copied: 0o644, want: 0o644},
+		"opened on purpose and edit": {sources: []fs.FileMode{0o600, 0o600}, copied: 0o644, edited: true, want: 0o644},
+		"closed on purpose and edit": {sources: []fs.FileMode{0o644, 0o644}, copied: 0o600, edited: true, want: 0o600},
+		"made public":                {sources: []fs.FileMode{0o600, 0o644}, copied: 0o600, want: 0o600},
+		"page from a temporary file": {sources: []fs.FileMode{0o644, 0o600}, copied: 0o644, edited: true, noIndex: true, want: 0o644},
+	} {
+		for _, ends := range [][2]string{{"file", "sftp"}, {"sftp", "sftp"}, {"file", "ftp"}, {"sftp", "file"}} {
+			if ends[1] == "file" && c.edited { // a download is never more readable than its source
+				continue
+			}
+			t.Run(name+", "+ends[0]+" to "+ends[1], func(t *testing.T) {
+				p := newPairWithModes(t, ends[0], ends[1])
+				p.from.put("f", "x")
+				p.from.chmodAll(map[string]fs.FileMode{"f": c.sources[0]})
+				p.run("f=new")
+				p.to.chmodAll(map[string]fs.FileMode{"f": c.copied})
+				if c.noIndex {
+					p.index = nil
+				}
+				for _, mode := range c.sources[1:] {
+					var outcomes []string
+					if c.edited {
+						p.from.put("f", "edited")
+						outcomes = []string{"f=changed"}
+					}
+					p.from.chmodAll(map[string]fs.FileMode{"f": mode})
+					p.run(outcomes...)
+				}
+				if got := p.to.mode("f"); got != c.want {
+					t.Errorf("the copy has the mode %o, want %o", got, c.want)
+				}
+			})
+		}
+	}
+}
+
+func TestAccessIsRevokedBeforeTheSecretIsSent(t *testing.T) {
 	p := newPair(t, "file", "sftp")
-	p.from.put("script", "x")
-	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
-	p.to.answerChmod(sftptest.Denied)
-	p.run("script=new")
-	var counts plan.Counts
-	counts.Count(&p.index[0], p.number)
-	if counts.Narrowed != 1 {
-		t.Errorf("%d copies count as narrowed, want 1", counts.Narrowed)
-	}
-}
-
-// otherModes returns the number of files of whose modes the next run would warn.
-func (p *pair) otherModes() (n int64) {
-	in := plan.Input{
-		Source:      p.Lister().ListSource(p.Context(), ""),
-		Destination: p.Lister().ListDestination(p.Context(), ""),
-		Index:       func(yield func([]plan.Entry, error) bool) { yield(p.index, nil) },
-	}
-	for page, err := range plan.Pages(p.spec.Rules(p.number+1, time.Now()), in) {
-		must(p.T, err)
-		n = page.Next.Findings.OtherModes
-	}
-	return n
-}
-
-func TestOneRunWarnsOfOtherModes(t *testing.T) {
-	for _, ends := range endsWithSFTP {
-		p := newPair(t, ends[0], ends[1])
-		expect := func(when string, want int64) {
-			if got := p.otherModes(); got != want {
-				t.Errorf("%v, %s: %d files have other modes, want %d", ends, when, got, want)
+	p.from.put("f", "x")
+	p.from.chmodAll(map[string]fs.FileMode{"f": 0o644})
+	p.run("f=new")
+	p.from.put("f", "secret")
+	p.from.chmodAll(map[string]fs.FileMode{"f": 0o600})
+	p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Type == "write" {
+			faulttest.Hit(t)
+			if got := p.to.mode("f"); got != 0o600 {
+				t.Errorf("the file being replaced has the mode %o, want 600", got)
 			}
 		}
-		p.from.put("page", "x")
-		p.from.put("shared", "y")
-		p.from.chmodAll(map[string]fs.FileMode{"shared": 0o664})
-		p.run("page=new", "shared=new")
-		expect("after the first run", 0)
-		p.from.chmodAll(map[string]fs.FileMode{"page": 0o644})
-		expect("after chmod", 1)
-		p.run()
-		expect("after the warning", 0)
-		p.index = nil
-		expect("without an index", 1)
-		p.spec.IfExists = request.IfExistsFail
-		expect("for a copy command", 0)
+		serve()
+		return sftptest.OK
+	})
+	p.run("f=changed")
+}
+
+func TestChangedModeNeedsNoChmodOnTheServer(t *testing.T) {
+	for _, scheme := range []string{"sftp", "ftp"} {
+		p := newPair(t, "file", scheme)
+		p.from.put("f", "x")
+		p.from.chmodAll(map[string]fs.FileMode{"f": 0o644})
+		p.run("f=new")
+		if scheme == "sftp" {
+			p.to.answerChmod(sftptest.Denied)
+		}
+		p.from.put("f", "edited")
+		p.from.chmodAll(map[string]fs.FileMode{"f": 0o640})
+		p.run("f=changed")
+	}
+}
+
+func TestBackupIsAsPrivateAsItsOriginal(t *testing.T) {
+	for _, scheme := range []string{"sftp", "ftp"} {
+		p := newPairWithModes(t, "file", scheme)
+		backup := p.to.beside("backup")
+		p.spec.BackupDir = backup.URL()
+		p.from.put("f", "x")
+		p.run("f=new")
+		for i, mode := range []fs.FileMode{0o644, 0o600} { // the second backup replaces the first
+			p.to.chmodAll(map[string]fs.FileMode{"f": mode})
+			p.from.put("f", strings.Repeat("y", i+2))
+			p.run("f=changed")
+			if got := backup.mode("f"); got != mode {
+				t.Errorf("%s: the backup has the mode %o, want %o", scheme, got, mode)
+			}
+		}
 	}
 }

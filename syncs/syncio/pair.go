@@ -46,6 +46,8 @@ type side struct {
 	cloned        perFolder
 	// inPlace writes to a file server without a temporary file.
 	inPlace bool
+	// holdsBackups is set for the folder given with --backup-dir.
+	holdsBackups bool
 }
 
 func newSide(backends *backend.Resolver, folder backend.Location, opts filetree.Options) (*side, error) {

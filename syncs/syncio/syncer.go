@@ -98,6 +98,7 @@ func New(backends *backend.Resolver, spec *plan.Spec, rules *plan.Rules) (*Synce
 		if s.backup, err = newSide(backends, to, filetree.Options{}); err != nil {
 			return nil, err
 		}
+		s.backup.holdsBackups = true
 	}
 	if err := s.separateFolders(); err != nil {
 		return s, err

@@ -3,7 +3,6 @@ package syncio
 import (
 	"context"
 	"errors"
-	"io/fs"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -39,6 +38,11 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 	to.Metadata = metadata
 	if err := c.inherit(ctx, e, &to); err != nil {
 		return err
+	}
+	if !to.ExactMode || to.InPlace {
+		if err := c.verifier.attributes.revokeAccess(ctx, e); err != nil {
+			return err
+		}
 	}
 	if x.Local != nil && !to.Replace && !to.TrustServer {
 		// Check for an existing file first. Without extended attributes, the backend would mistake a file with
@@ -104,7 +108,7 @@ func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Dig
 		if x.isTruncated(written, resent) {
 			return errTruncated
 		}
-		if written, err = c.verifier.attributes.keepModeOnServer(ctx, e, written, fs.ModePerm); err != nil { // an --inplace write ignores a rejected mode
+		if written, err = c.verifier.attributes.keepModeOnServer(ctx, e, written, false); err != nil { // an --inplace write ignores a rejected mode
 			return err
 		}
 		c.succeed(e, read, written)

@@ -229,7 +229,6 @@ const (
 	LinksSkipped   Code = "sync.links_skipped"
 	ListedExcluded Code = "sync.listed_excluded"
 	ListedMissing  Code = "sync.listed_missing"
-	ModesDiffer    Code = "sync.modes_differ"
 	NotDeleted     Code = "sync.not_deleted"
 	SizeMismatch   Code = "sync.size_mismatch"
 	SourceEmptied  Code = "sync.source_emptied"

@@ -220,7 +220,6 @@ var codeTable = [...]Info{
 	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Follow, keep or exclude symbolic links."},
 	{ListedExcluded, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Change the filter or the list."},
 	{ListedMissing, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. See 'godwit sync report NAME --only vanished'."},
-	{ModesDiffer, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Configure the sync to copy permissions."},
 	{NotDeleted, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. See 'godwit sync report NAME --only skipped'."},
 	{SizeMismatch, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. A cache or mirror may be stale, so sync again later."},
 	{SourceEmptied, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Check the source path and that its disk is mounted."},

@@ -78,6 +78,7 @@ var schemes = []*Scheme{
 		Connections: 8,
 		Writes:      AsStream,
 		InPlace:     true,
+		Chmods:      true,
 		Lists:       true,
 		Removes:     true,
 	},
@@ -91,6 +92,7 @@ var schemes = []*Scheme{
 		telnet:      true,
 		Writes:      AsStream,
 		InPlace:     true,
+		Chmods:      true,
 		Lists:       true,
 		Removes:     true,
 	},
@@ -106,6 +108,7 @@ var schemes = []*Scheme{
 		telnet:      true,
 		Writes:      AsStream,
 		InPlace:     true,
+		Chmods:      true,
 		Lists:       true,
 		Removes:     true,
 	},
@@ -209,6 +212,8 @@ type Scheme struct {
 	ChangesNames bool
 	// InPlace is set if a file can optionally be written directly under its final name.
 	InPlace bool
+	// Chmods is set if the protocol can change the permissions of a file on the server.
+	Chmods bool
 	// Lists is set if folders can be listed, and Removes if files can be removed.
 	Lists, Removes bool
 
@@ -235,6 +240,9 @@ const (
 	// FileServer is a server with files in folders. A URL has a percent-encoded path and no query.
 	FileServer
 )
+
+// HasModes reports whether listings include permissions, and new files get those of their source.
+func (s Scheme) HasModes() bool { return s.IsLocal() || s.SSH }
 
 // WriteMode specifies how content is written to a location.
 type WriteMode int

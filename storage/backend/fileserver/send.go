@@ -127,7 +127,7 @@ func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progre
 		Offset:    from,
 		Content:   source,
 		Exclusive: !own && !u.Replace && a.conn.Traits().CreatesExclusively,
-		KeepMode:  u.Replace && !there.Missing,
+		KeepMode:  u.Replace && !u.Duplicate && !there.Missing,
 		Progress:  progress,
 	}
 	for {

@@ -11,17 +11,7 @@ import (
 
 // createFolders implements CreateFolders without the access check.
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
-	u, invalid := c.parse(at.URL())
-	if invalid != nil {
-		return invalid
-	}
-	create := func(on *conn) error { return on.makeFolders(fileserver.Clean(pathOf(u))) }
-	on, err := c.command(ctx, c.accountFor(at.Request(), u), create)
-	if err != nil {
-		return network.Describe(ctx, err, u.Host)
-	}
-	c.give(on)
-	return nil
+	return c.withPath(ctx, at, (*conn).makeFolders)
 }
 
 // makeFolders creates a folder and its parents. Negative replies are ignored, because the folder may already exist.

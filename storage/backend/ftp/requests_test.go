@@ -22,7 +22,7 @@ func TestCommandsOfUpload(t *testing.T) {
 		want             string
 	}{
 		"new":      {want: "NOOP EPSV STOR NOOP SIZE " + missing + " RNFR RNTO"},
-		"replaced": {replace: true, want: "NOOP EPSV STOR NOOP SIZE SIZE RNFR RNTO"},
+		"replaced": {replace: true, want: "NOOP STAT EPSV STOR NOOP SIZE SIZE STAT RNFR RNTO"},
 		"in place": {inPlace: true, want: "NOOP " + missing + " EPSV STOR NOOP SIZE"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"net/url"
 	"path"
 	"slices"
@@ -197,10 +198,35 @@ func (c *uploadConn) listNames(name string) ([]string, error) {
 	return strings.FieldsFunc(string(listing), func(r rune) bool { return r == '\r' || r == '\n' }), err
 }
 
-// SetAttributes sets the file's modification time to the source's. Permissions are left to the server.
-func (c *uploadConn) SetAttributes(name string, _, _ fileserver.Entry) error {
+// inheritedMode returns the permissions that the uploaded file must get, or 0 if they are left to the server.
+func (c *uploadConn) inheritedMode() (mode fs.FileMode, err error) {
+	switch u := c.upload; {
+	case u.Duplicate:
+		mode = u.Mode()
+	case u.Replace && !u.Outgoing.InPlace:
+		err = c.call(func() (err error) {
+			mode, err = c.conn.mode(c.destination)
+			return err
+		})
+	}
+	return mode, err
+}
+
+// SetAttributes sets the file's modification time to the source's, and its permissions to [uploadConn.inheritedMode].
+func (c *uploadConn) SetAttributes(name string, _, replaced fileserver.Entry) (err error) {
+	var mode fs.FileMode
+	if replaced.Exists || c.upload.Duplicate {
+		if mode, err = c.inheritedMode(); err != nil {
+			return err
+		}
+	}
 	modified := c.upload.Outgoing.SourcePin.Modified
 	return c.call(func() error {
+		if mode != 0 {
+			if _, _, err := c.conn.setMode(name, mode); err != nil {
+				return err
+			}
+		}
 		if modified.IsZero() || !c.conn.features.offers("MFMT") {
 			return nil
 		}

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"io"
+	"io/fs"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -27,7 +30,50 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 	if opts.Offset > 0 && opts.Offset == c.upload.Size {
 		return fileserver.Written{}, nil
 	}
-	w := &writer{uploadConn: c, name: name, from: opts.Offset, progress: opts.Progress}
+	if opts.Offset == 0 {
+		limit, err := c.inheritedMode()
+		if err != nil {
+			return fileserver.Written{}, err
+		}
+		if fileserver.Exposes(fs.ModePerm, limit) {
+			return c.writePrivate(name, limit, opts)
+		}
+	}
+	return c.writeUpTo(name, c.upload.Size, opts)
+}
+
+// writePrivate writes a file that must be no more readable than limit. STOR takes no permissions, so it first stores an
+// empty file and restricts it. Servers keep a file's mode when they overwrite it.
+func (c *uploadConn) writePrivate(name string, limit fs.FileMode, opts fileserver.WriteOptions) (fileserver.Written, error) {
+	empty, err := c.writeUpTo(name, 0, fileserver.WriteOptions{Content: strings.NewReader("")})
+	if err != nil {
+		return empty, err
+	}
+	var before, after fs.FileMode
+	err = c.call(func() (err error) {
+		before, after, err = c.conn.setMode(name, limit|ownerReadWrite)
+		return err
+	})
+	if err != nil {
+		return empty, err
+	}
+	if fileserver.Exposes(after, limit) {
+		return empty, fileserver.CannotRestrict(limit)
+	}
+	written, err := c.writeUpTo(name, c.upload.Size, opts)
+	if _, refused := errors.AsType[*fileserver.Refusal](err); !refused {
+		return written, err
+	}
+	// The server does not overwrite files. A new file is good enough if its default mode is private.
+	if fileserver.Exposes(before, limit) || c.Remove(name) != nil {
+		return empty, fileserver.CannotRestrict(limit)
+	}
+	return c.writeUpTo(name, c.upload.Size, opts)
+}
+
+// writeUpTo writes the content from opts.Offset to size.
+func (c *uploadConn) writeUpTo(name string, size int64, opts fileserver.WriteOptions) (fileserver.Written, error) {
+	w := &writer{uploadConn: c, name: name, from: opts.Offset, size: size, progress: opts.Progress}
 	err := w.write(opts.Content)
 	if w.begun && !c.upload.Outgoing.InPlace && codeOf(err) == codeFileBusy {
 		err = w.afterLateRefusal(err)
@@ -46,6 +92,8 @@ type writer struct {
 	// from is the offset of the first byte; sent is the offset of the next byte.
 	from int64
 	sent atomic.Int64
+	// size is the size of the complete file.
+	size int64
 	// appends is true if the file is resumed with APPE instead of REST and STOR.
 	appends bool
 	// begun is set once the server has accepted the command that writes the file.
@@ -56,7 +104,7 @@ type writer struct {
 // APPE for a resumed file, or after creating the parent folders for a new one.
 func (w *writer) write(content io.Reader) error {
 	if content == nil {
-		opened, err := w.upload.Open(w.ctx, w.from, w.upload.Size-w.from)
+		opened, err := w.upload.Open(w.ctx, w.from, w.size-w.from)
 		if err != nil {
 			return err
 		}
@@ -123,7 +171,7 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 		command = "APPE"
 		offset = 0
 	}
-	flow := outflow.Begin(w.ctx, w.upload.Size-w.from)
+	flow := outflow.Begin(w.ctx, w.size-w.from)
 	err = w.call(func() error {
 		if e := upload.MayChange(w.ctx); e != nil {
 			return e
@@ -158,13 +206,12 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 // feed copies content to a data connection. Errors from the connection are returned in broken, and errors from reading
 // content in err.
 func (w *writer) feed(data *dataConn, content io.Reader) (broken, err error) {
-	size := w.upload.Size
 	w.sent.Store(w.from)
 	defer w.poll(w.dog.Context)()
 	block := make([]byte, blockSize)
-	for at := w.from; at < size; at = w.sent.Load() {
+	for at := w.from; at < w.size; at = w.sent.Load() {
 		w.dog.Suspend()
-		n := min(blockSize, size-at)
+		n := min(blockSize, w.size-at)
 		if _, err := io.ReadFull(content, block[:n]); err != nil {
 			return nil, err
 		}
@@ -248,7 +295,7 @@ func (w *writer) reportSize(ctx context.Context) error {
 	}
 	// Report progress in whole blocks, whose checksums have already been computed. The last block is reported when the
 	// transfer ends.
-	if stored := min(r.size(), w.sent.Load(), w.upload.Size-1) - w.from; stored >= blockSize {
+	if stored := min(r.size(), w.sent.Load(), w.size-1) - w.from; stored >= blockSize {
 		w.progress.Confirmed(w.from+stored/blockSize*blockSize, time.Time{})
 	}
 	return nil

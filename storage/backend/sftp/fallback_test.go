@@ -146,7 +146,8 @@ func TestCostOfNewConnection(t *testing.T) {
 		d.limitBursts(100, disconnect)
 		faulttest.Optional(t, d.refuse) // the client must stay below this limit
 		d.Accepted.Store(0)
-		d.costs(14, 20, func() { d.succeed(d.upload(content)) })
+		d.succeed(os.Chmod(filepath.Join(d.dir, "f"), 0o644)) // replacing a private file takes another round trip
+		d.costs(14, 21, func() { d.succeed(d.upload(content)) })
 	})
 }
 

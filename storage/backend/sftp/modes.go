@@ -67,18 +67,33 @@ func (c *Client) SetMode(ctx context.Context, at backend.Location, mode fs.FileM
 // CreateFolder implements [backend.ModeSetter].
 func (c *Client) CreateFolder(ctx context.Context, at backend.Location, mode fs.FileMode) error {
 	return c.Guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
-		return c.createWith(ctx, at, func(r caller, name string) error {
-			if err := r.makeFolderWith(name, mode); err != nil {
-				return err
-			}
-			// Many servers ignore the mode passed to MKDIR.
-			found, err := r.stat(packetStat, name)
-			if err != nil || found.perm()&^mode == 0 {
-				return err
-			}
-			return r.do(newPacket(packetSetstat, name).uint32(attrPermissions).uint32(found.mode & modeBits &^ uint32(fs.ModePerm&^mode)))
-		})
+		return c.createWith(ctx, at, func(r caller, name string) error { return r.makePrivateFolder(name, mode) })
 	})
+}
+
+// makePrivateFolder is like makeFolder, but limits the permissions of the innermost folder to mode.
+func (r caller) makePrivateFolder(name string, mode fs.FileMode) error {
+	if err := r.makeFolderWith(name, mode); err != nil {
+		return err
+	}
+	// Many servers ignore the mode passed to MKDIR.
+	found, err := r.stat(packetStat, name)
+	if err != nil || found.perm()&^mode == 0 {
+		return err
+	}
+	return r.do(newPacket(packetSetstat, name).uint32(attrPermissions).uint32(found.mode & modeBits &^ uint32(fs.ModePerm&^mode)))
+}
+
+// makePrivateFolders creates those of a folder and its parents whose modes are private. modes starts with the folder's
+// own mode. Existing folders are left unchanged.
+func (r caller) makePrivateFolders(name string, modes []fs.FileMode) error {
+	if len(modes) == 0 {
+		return nil
+	}
+	if err := r.makePrivateFolders(fileserver.Dir(name), modes[1:]); err != nil || !backend.IsPrivateFolder(modes[0]) {
+		return err
+	}
+	return optional(r.makePrivateFolder(name, modes[0]|modeOwnerAccess))
 }
 
 // setMode sets the mode and then verifies it, because some servers report success without making the change.

@@ -1,6 +1,7 @@
 package sftp_test
 
 import (
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -17,7 +18,7 @@ func TestRequestsOfUpload(t *testing.T) {
 		want             string
 	}{
 		"new":      {want: "lstat " + written + " setstat lstat rename"},
-		"replaced": {replace: true, want: "lstat " + written + " lstat setstat setstat posix-rename"},
+		"replaced": {replace: true, want: "lstat lstat " + written + " lstat setstat setstat posix-rename"},
 		"in place": {inPlace: true, want: "lstat lstat " + written + " setstat"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -25,7 +26,9 @@ func TestRequestsOfUpload(t *testing.T) {
 			b.Replace = c.replace
 			b.Outgoing.InPlace = c.inPlace
 			if c.replace {
-				write(t, b.file("f"), []byte("old"))
+				if err := os.Chmod(write(t, b.file("f"), []byte("old")), 0o664); err != nil {
+					t.Fatal(err)
+				}
 			}
 			var mu sync.Mutex
 			var requests []string

@@ -182,9 +182,15 @@ func TestCostOfSmallDownloads(t *testing.T) {
 func TestCostOfSmallUploads(t *testing.T) {
 	withDistant(t, true, func(d *distant) {
 		names := []string{"a", "b", "c", "d"}
-		for _, replace := range []bool{false, true} {
-			d.costs(4, 4*12, func() { d.succeed(each(names, func(name string) error { return d.send(name, replace) })...) })
+		send := func(replace bool) func() {
+			return func() { d.succeed(each(names, func(name string) error { return d.send(name, replace) })...) }
 		}
+		d.costs(4, 4*12, send(false))
+		d.costs(5, 4*13, send(true)) // replacing a private file waits until the temporary file is private too
+		for _, name := range names {
+			d.succeed(os.Chmod(filepath.Join(d.dir, name), 0o644))
+		}
+		d.costs(4, 4*13, send(true))
 	})
 }
 

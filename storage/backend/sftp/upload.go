@@ -256,7 +256,7 @@ func entryOf(a attributes) fileserver.Entry {
 }
 
 // SetAttributes sets the file's modification time to the source's. The permissions come from the replaced file, if
-// there is one and ExactMode is not set, and otherwise from the source.
+// there is one and neither ExactMode nor Duplicate is set, and otherwise from the source.
 func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) error {
 	if !own.Exists {
 		own = c.writer.created
@@ -264,7 +264,7 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 	mode := own.Mode
 	if mode != 0 && !c.writer.KeepMode {
 		mode = sourceMode(c.upload, own.Mode)
-		if replaced.Exists {
+		if replaced.Exists && !c.upload.Duplicate {
 			mode = cmp.Or(replaced.Mode, content.PrivateMode)
 		}
 	}

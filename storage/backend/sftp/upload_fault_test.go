@@ -319,7 +319,9 @@ func TestUploadWithRefusedRequests(t *testing.T) {
 					t.Helper()
 					_ = os.Remove(b.file("f"))
 					if before != nil {
-						write(t, b.file("f"), before)
+						if err := os.Chmod(write(t, b.file("f"), before), 0o644); err != nil {
+							t.Fatal(err)
+						}
 					}
 					b.Session = upload.Upload{}.Session
 					b.Replace = replace

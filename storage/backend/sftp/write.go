@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"sync/atomic"
 	"time"
 
@@ -72,6 +73,7 @@ func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io
 		user:         c.user.withTimeout(config.StallTimeout),
 		pipelines:    c.pipelines(),
 		name:         name,
+		destination:  c.destination,
 		slow:         cmp.Or(u.Network.FirstByteTimeout, config.HeaderTimeout),
 		at:           opts.Offset,
 		synced:       min(opts.Offset, u.Session.Synced),
@@ -115,7 +117,8 @@ type writer struct {
 	client  *Client
 	upload  *upload.Upload
 	account account
-	name    string
+	// name is the file being written, and destination is its final name.
+	name, destination string
 	// user sends requests with the timeout for writes. slow is the longer timeout for syncing, closing or renaming the
 	// file.
 	user caller
@@ -180,10 +183,14 @@ func (w *writer) run(content io.Reader, closing func()) error {
 // open opens the file for writing. For a new file, it also creates any missing parent folders.
 func (w *writer) open() error {
 	r := w.user.withTimeout(openTimeout)
+	var replaced *call
+	if w.Offset == 0 && w.replacesByRename() {
+		replaced = r.start(newPacket(packetLstat, w.destination))
+	}
 	stat, err := w.openFile(r)
 	if w.Offset == 0 && r.mayLackFolder(err) {
 		r.suspected = nil // only the retry's result counts
-		if err := optional(r.makeFolder(fileserver.Dir(w.name))); err != nil {
+		if err := w.makeFolders(r); err != nil {
 			return err
 		}
 		stat, err = w.openFile(r)
@@ -207,11 +214,54 @@ func (w *writer) open() error {
 		return fileserver.StartOver("server truncated the partial file")
 	}
 	if w.Offset == 0 && w.created.Mode != 0 && !w.KeepMode {
-		// Restrict the permissions of the partial file to those of the source, but keep it
-		// writable.
-		return r.setstat(modePacket(w.name, sourceMode(w.upload, w.created.Mode)|0o200), w.pipelines)
+		return w.restrict(r, replaced)
 	}
 	return nil
+}
+
+// replacesByRename reports whether the file inherits the permissions of an existing destination when it is renamed.
+func (w *writer) replacesByRename() bool {
+	u := w.upload
+	return u.Replace && !u.ExactMode && !u.Duplicate && !w.inPlace()
+}
+
+// makeFolders creates the file's missing parent folders. Those that are private at the source stay private.
+func (w *writer) makeFolders(r caller) error {
+	folder := fileserver.Dir(w.name)
+	if w.upload.FolderModes != nil {
+		if err := r.makePrivateFolders(folder, w.upload.FolderModes()); err != nil {
+			return err
+		}
+	}
+	return optional(r.makeFolder(folder))
+}
+
+// restrict limits the permissions of the new file to those of its source and of the file that it will replace, but
+// keeps it writable. replaced is the pending LSTAT request for that file, or nil.
+func (w *writer) restrict(r caller, replaced *call) error {
+	var limit fs.FileMode
+	switch {
+	case w.upload.Duplicate:
+		limit = w.upload.Mode()
+	case replaced != nil:
+		old, err := r.lookup(w.destination, replaced)
+		if optional(err) != nil {
+			return err
+		}
+		limit = old.reportedMode()
+	}
+	mode := sourceMode(w.upload, w.created.Mode) | 0o200
+	if !fileserver.Exposes(w.created.Mode, limit) {
+		return r.setstat(modePacket(w.name, mode), w.pipelines)
+	}
+	if err := r.setstat(modePacket(w.name, mode&(limit|modeOwnerAccess)), w.pipelines); err != nil {
+		return err
+	}
+	now, err := r.stat(packetFstat, w.file)
+	if err == nil && fileserver.Exposes(now.perm(), limit) {
+		return fileserver.CannotRestrict(limit)
+	}
+	return optional(err)
 }
 
 // openFile opens the file. When pipelining, it also returns a pending STAT request for the new file.

@@ -44,6 +44,12 @@ type Upload struct {
 	// ExactMode sets exactly the permissions returned by Mode, which must not be nil, on an SFTP server. If the server
 	// rejects them, the temporary file is not renamed.
 	ExactMode bool
+	// Duplicate is set if the source is a file on the same server, as for a backup. The new file then inherits the
+	// permissions returned by Mode, which must not be nil, instead of those of a replaced file.
+	Duplicate bool
+	// FolderModes, if not nil, returns the permissions of the source's parent folders that are uploaded with it,
+	// innermost first.
+	FolderModes func() []fs.FileMode
 	// Outgoing holds the user's protocol options.
 	Outgoing request.Outgoing
 	// PartSize is the preferred size of one request in bytes, and Connections is the number of

@@ -741,8 +741,6 @@ type Counts struct {
 	Withheld int64 `protobuf:"varint,90,opt,name=withheld,proto3" json:"withheld,omitempty"`
 	// The files without a done file, and the done files without a file.
 	Unpaired int64 `protobuf:"varint,91,opt,name=unpaired,proto3" json:"unpaired,omitempty"`
-	// The new copies that others cannot read, or somebody cannot execute, unlike their sources.
-	Narrowed int64 `protobuf:"varint,92,opt,name=narrowed,proto3" json:"narrowed,omitempty"`
 	// The files that suggest an outdated listing, and those that keep contradicting their listed size.
 	Outdated       int64 `protobuf:"varint,110,opt,name=outdated,proto3" json:"outdated,omitempty"`
 	SizeMismatches int64 `protobuf:"varint,111,opt,name=size_mismatches,json=sizeMismatches,proto3" json:"size_mismatches,omitempty"`
@@ -942,13 +940,6 @@ func (x *Counts) GetUnpaired() int64 {
 	return 0
 }
 
-func (x *Counts) GetNarrowed() int64 {
-	if x != nil {
-		return x.Narrowed
-	}
-	return 0
-}
-
 func (x *Counts) GetOutdated() int64 {
 	if x != nil {
 		return x.Outdated
@@ -1048,7 +1039,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xa3\a\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\x8d\a\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -1076,10 +1067,9 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\rrenamed_bytes\x18\x1f \x01(\x03R\frenamedBytes\x12\x1a\n" +
 	"\bwithheld\x18Z \x01(\x03R\bwithheld\x12\x1a\n" +
 	"\bunpaired\x18[ \x01(\x03R\bunpaired\x12\x1a\n" +
-	"\bnarrowed\x18\\ \x01(\x03R\bnarrowed\x12\x1a\n" +
 	"\boutdated\x18n \x01(\x03R\boutdated\x12'\n" +
 	"\x0fsize_mismatches\x18o \x01(\x03R\x0esizeMismatches\x12%\n" +
-	"\x0ecompared_bytes\x18p \x01(\x03R\rcomparedBytesB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\x0ecompared_bytes\x18p \x01(\x03R\rcomparedBytesJ\x04\b\\\x10]B)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_page_proto_rawDescOnce sync.Once

@@ -1772,8 +1772,6 @@ type SyncCursor struct {
 	DroppedFolders      int64                  `protobuf:"varint,37,opt,name=dropped_folders,json=droppedFolders,proto3" json:"dropped_folders,omitempty"`
 	SourceMayHide       bool                   `protobuf:"varint,38,opt,name=source_may_hide,json=sourceMayHide,proto3" json:"source_may_hide,omitempty"`
 	LeftProbe           []byte                 `protobuf:"bytes,45,opt,name=left_probe,json=leftProbe,proto3" json:"left_probe,omitempty"`
-	OtherModes          int64                  `protobuf:"varint,60,opt,name=other_modes,json=otherModes,proto3" json:"other_modes,omitempty"`
-	FirstOtherMode      []byte                 `protobuf:"bytes,61,opt,name=first_other_mode,json=firstOtherMode,proto3" json:"first_other_mode,omitempty"`
 	ForeignDeletions    int64                  `protobuf:"varint,160,opt,name=foreign_deletions,json=foreignDeletions,proto3" json:"foreign_deletions,omitempty"`
 	TakenAway           int64                  `protobuf:"varint,161,opt,name=taken_away,json=takenAway,proto3" json:"taken_away,omitempty"`
 	EmptySource         bool                   `protobuf:"varint,365,opt,name=empty_source,json=emptySource,proto3" json:"empty_source,omitempty"`
@@ -1926,20 +1924,6 @@ func (x *SyncCursor) GetSourceMayHide() bool {
 func (x *SyncCursor) GetLeftProbe() []byte {
 	if x != nil {
 		return x.LeftProbe
-	}
-	return nil
-}
-
-func (x *SyncCursor) GetOtherModes() int64 {
-	if x != nil {
-		return x.OtherModes
-	}
-	return 0
-}
-
-func (x *SyncCursor) GetFirstOtherMode() []byte {
-	if x != nil {
-		return x.FirstOtherMode
 	}
 	return nil
 }
@@ -2852,7 +2836,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
 	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12\x1f\n" +
 	"\vrepeated_by\x18n \x01(\x03R\n" +
-	"repeatedBy\"\xb4\x06\n" +
+	"repeatedBy\"\xf5\x05\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2874,14 +2858,11 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\x12&\n" +
 	"\x0fsource_may_hide\x18& \x01(\bR\rsourceMayHide\x12\x1d\n" +
 	"\n" +
-	"left_probe\x18- \x01(\fR\tleftProbe\x12\x1f\n" +
-	"\vother_modes\x18< \x01(\x03R\n" +
-	"otherModes\x12(\n" +
-	"\x10first_other_mode\x18= \x01(\fR\x0efirstOtherMode\x12,\n" +
+	"left_probe\x18- \x01(\fR\tleftProbe\x12,\n" +
 	"\x11foreign_deletions\x18\xa0\x01 \x01(\x03R\x10foreignDeletions\x12\x1e\n" +
 	"\n" +
 	"taken_away\x18\xa1\x01 \x01(\x03R\ttakenAway\x12\"\n" +
-	"\fempty_source\x18\xed\x02 \x01(\bR\vemptySource\"w\n" +
+	"\fempty_source\x18\xed\x02 \x01(\bR\vemptySourceJ\x04\b<\x10=J\x04\b=\x10>\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +

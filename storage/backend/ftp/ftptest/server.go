@@ -39,6 +39,8 @@ type Server struct {
 	// address that the server announces for data connections. Set both before the server is used.
 	NoRest   bool
 	PasvHost string
+	// Modes enables STAT and SITE CHMOD, and makes new files readable by everyone. Set it before the server is used.
+	Modes bool
 	// Stored is the total number of file bytes received from clients.
 	Stored atomic.Int64
 	// Refuse, if not nil, returns an error reply for a command, or "" to let the command run. It must be set before the
@@ -192,7 +194,7 @@ func (v *visit) obey(command, argument string) {
 			return
 		}
 	}
-	if v.change(command, argument) {
+	if v.change(command, argument) || (v.server.Modes && v.permissions(command, argument)) {
 		return
 	}
 	switch command {

@@ -3,6 +3,7 @@ package ftptest
 import (
 	"io"
 	"os"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -45,6 +46,28 @@ func (v *visit) change(command, argument string) bool {
 	return true
 }
 
+// permissions executes command if it is one that reads or sets a file's mode, and reports whether it was.
+func (v *visit) permissions(command, argument string) bool {
+	switch command {
+	case "STAT":
+		if info, err := os.Stat(v.path(argument)); err != nil {
+			v.say("550 no file")
+		} else {
+			v.say("213-status\r\n%s 1 ftp ftp %d Jan  2  2006 %s\r\n213 end", info.Mode(), info.Size(), argument)
+		}
+	case "SITE":
+		digits, file, _ := strings.Cut(strings.TrimPrefix(argument, "CHMOD "), " ")
+		mode, err := strconv.ParseUint(digits, 8, 32)
+		if err == nil {
+			err = os.Chmod(v.path(file), os.FileMode(mode))
+		}
+		v.reply(err, "200 changed")
+	default:
+		return false
+	}
+	return true
+}
+
 func removeFile(name string) error {
 	if info, err := os.Lstat(name); err == nil && info.IsDir() {
 		return os.ErrInvalid
@@ -62,7 +85,11 @@ func (v *visit) reply(err error, success string) {
 func (v *visit) receive(name string, flags int) {
 	offset := v.offset
 	v.offset = 0
+	_, missing := os.Stat(name)
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|flags, 0o600)
+	if err == nil && missing != nil && v.server.Modes {
+		err = file.Chmod(0o644)
+	}
 	if err != nil {
 		v.say("553 cannot create the file")
 		return
