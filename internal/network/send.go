@@ -33,7 +33,8 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		own.User = user
 		own.Password = password
 		own.NoBasic = t.digestOnly
-		own.Deferred = r.URL.Scheme == "http" && place.IsDeferredLogin(r.Header.Get("Authorization"))
+		scheme := place.SchemeNamed(r.URL.Scheme)
+		own.Deferred = scheme.OverHTTP() && !scheme.TLS && place.IsDeferredLogin(r.Header.Get("Authorization"))
 		r.Header.Del("Authorization")
 		if credentials := auth.server.Credentials(&t.nonces, own); credentials != "" {
 			r.Header.Set("Authorization", credentials)

@@ -463,7 +463,10 @@ func TestBodyFromElsewhere(t *testing.T) {
 func TestCredentialsOfMirrors(t *testing.T) {
 	home := webtest.New(t, webtest.Options{Size: 10})
 	mirror := webtest.New(t, webtest.Options{Size: 10, Addr: "127.0.0.2:0"})
-	mirror.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusUnauthorized, 1 })
+	mirror.Set(func(b *webtest.Behavior) {
+		b.Status = http.StatusUnauthorized
+		b.StatusTimes = 1
+	})
 	c := newClient(t, nil, func(c *network.Config) {
 		c.Login = func(host string) (name, password string, ok bool) { return "me", host, host == "127.0.0.2" }
 	})
