@@ -36,7 +36,7 @@ func NetrcPath(a *cli.App) string {
 func ReadNetrc(a *cli.App) Netrc {
 	return a.Once("netrc", func() Netrc {
 		path := NetrcPath(a)
-		content, err := cli.File{Flag: "netrc", Name: path}.Bytes()
+		content, err := cli.File{Flag: "netrc", Name: path}.RawText()
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			fmt.Fprintf(a.Stderr, "godwit: ignoring unreadable file %s: %s\n", cli.Printable(path), cli.Reason(err))
 		}
