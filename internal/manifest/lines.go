@@ -226,6 +226,9 @@ func (p *lineParser) addRow(n int, text string) error {
 	if fields := p.checksumFields(text); fields != nil {
 		return p.add(n, fields)
 	}
+	if source := unquoteValue(text); source != text && len(p.columns) == 0 && !strings.Contains(text, "\t") {
+		return p.add(n, []field{{fieldName: fieldName{role: roleURL}, value: source, column: 1}})
+	}
 	cells, guessed, err := p.cells(text)
 	if err != nil {
 		return err
@@ -468,6 +471,7 @@ func (p *lineParser) option(text string) error {
 	if !found {
 		return errors.New("invalid option: expected name=value")
 	}
+	value = unquoteValue(value)
 	switch key {
 	case "out":
 		e.Dest = value
