@@ -72,6 +72,9 @@ func (r *listRun) attempt(word string) *Attempt {
 	if r.status == page {
 		a.Err.Code = errcode.WebPage
 	}
+	if r.status == http.StatusFound {
+		a.Err = &errcode.Error{Code: errcode.RedirectMany}
+	}
 	a.MayBeFromProxy = r.status == fromProxy
 	a.MayBeBroken = r.status != fromProxy && r.status != http.StatusTooManyRequests
 	return a
@@ -103,10 +106,12 @@ func TestBrokenFileDetectionRequiresHealthyHost(t *testing.T) {
 
 		"a page":                  {page, false, "+a x +b x +c x", "x"},
 		"a page at the last link": {page, false, "+a x . x x . x x", "x"},
+		"a redirect loop":         {302, false, "+a x +b x +c x", "x"},
 		"a parked domain":         {page, false, "z +a z +b z . . . +c z", "z"},
 
 		"a page for one moment":           {page, false, "+a x +b x +x", ""},
 		"a portal":                        {page, false, "+a +b down" + rounds(20, "x y"), ""},
+		"a portal with a redirect loop":   {302, false, "+a +b down" + rounds(20, "x y"), ""},
 		"a portal from the start":         {page, false, "down" + rounds(20, "x y"), ""},
 		"a page on more and more links":   {page, false, "+a x +b y +c x y down" + rounds(20, "x y"), ""},
 		"a page while a VPN connects":     {page, false, "z +a z +b z . . +c z +z", ""},
