@@ -244,7 +244,7 @@ func (m *machine) transferredBytes() int64 {
 }
 
 // hasPlan reports whether the file has been split into parts.
-func (m *machine) hasPlan() bool { return m.Gen.Plan.PartSize > 0 }
+func (s *State) hasPlan() bool { return s.Gen.Plan.PartSize > 0 }
 
 func (m *machine) running() bool { return m.Phase == PhaseRunning }
 
@@ -332,16 +332,16 @@ func (m *machine) recordOffset(offset int64) {
 	}
 }
 
-func (m *machine) wantOffset() int64 {
-	if !m.hasPlan() {
+func (s *State) wantOffset() int64 {
+	if !s.hasPlan() {
 		return 0
 	}
-	n, ok := m.Gen.Ledger.FirstMissing(m.Gen.Plan)
+	n, ok := s.Gen.Ledger.FirstMissing(s.Gen.Plan)
 	if !ok {
 		return 0
 	}
-	offset, _ := m.Gen.Plan.Part(n)
-	return offset + m.Gen.Ledger.Beginning(n).Size
+	offset, _ := s.Gen.Plan.Part(n)
+	return offset + s.Gen.Ledger.Beginning(n).Size
 }
 
 // dropGeneration discards the downloaded data so that the download starts over.

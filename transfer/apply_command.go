@@ -169,6 +169,7 @@ func (m *machine) onRetry(ev Retry) *errcode.Error {
 			m.noteWait()
 		} else {
 			m.renewSubmission()
+			m.forgetSize()
 		}
 		m.Retried = m.c.Now
 		m.Acknowledged = time.Time{}

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"time"
 
 	"godwit/transfer/content"
@@ -71,7 +72,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 		return
 	}
 	m.recordAttempt(ev.Response.StatusCode, nil)
-	if err := m.checkDeclaredSize(ev.Size); err != nil {
+	if err := cmp.Or(m.checkDeclaredSize(ev.Size), m.checkNotShrunk(ev.announcedSize())); err != nil {
 		m.end(PhaseFailed, err)
 		return
 	}

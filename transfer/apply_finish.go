@@ -11,6 +11,12 @@ import (
 
 // finish verifies and publishes the object when all bytes are stored.
 func (m *machine) finish() {
+	if m.Gen.Plan.Growing && m.Spec.MayGrow(m.Server()) && m.Gen.Plan.Size < m.HighWater { // the source announced no size
+		err := errcode.Shrunk(m.HighWater, m.Gen.Plan.Size)
+		m.dropGeneration()
+		m.end(PhaseFailed, err)
+		return
+	}
 	digests := m.Digests()
 	if len(digests) == 0 || m.SHA256 != "" {
 		m.publish()

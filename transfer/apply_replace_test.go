@@ -13,7 +13,7 @@ import (
 // stoppedDownload returns a paused download with a stored part.
 func stoppedDownload() State {
 	spec := request.Spec{ID: "x", Direction: request.Download, Source: place.EndAt("http://a/f.iso?sig=old"), Destination: place.EndAt("file:///f.iso"), Size: content.UnknownSize}
-	s := State{Spec: spec, Phase: PhasePaused, Pauses: []PauseReason{PauseApplication}}
+	s := State{Spec: spec, Phase: PhasePaused, Pauses: []PauseReason{PauseApplication}, Traits: Traits{ReadBack: true}}
 	s.Gen = Generation{
 		Number: 1, Plan: parts.Plan{PartSize: 10, Size: 30}, Resumable: true, Token: "t", Upload: UploadRef{Name: "f"},
 		Validator: content.Validator{ETag: `"v1"`},

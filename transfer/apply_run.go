@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"time"
 
 	"godwit/transfer/content"
@@ -186,7 +187,7 @@ func (m *machine) onOpened(ev Opened) {
 		m.dropSource(err, false)
 		return
 	}
-	if err := m.checkRandomAccess(&ev); err != nil {
+	if err := cmp.Or(m.checkRandomAccess(&ev), m.checkNotShrunk(ev.announcedSize())); err != nil {
 		m.end(PhaseFailed, err)
 		return
 	}

@@ -1,12 +1,10 @@
 package transfer
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 	"strings"
 
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -26,6 +24,7 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if err := m.checkChange(ev.Source, &headers, ev.Network); err != nil {
 		return err
 	}
+	old := m.Spec
 	m.Spec.Server().Headers = headers
 	setIfGiven(&m.Spec.Server().Network, ev.Network)
 	if ev.ProxyVariables != nil {
@@ -35,6 +34,10 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	before := len(m.Garbage)
 	if ev.Source != nil {
 		m.replaceSource(*ev.Source)
+	}
+	garbage := m.Garbage[before:]
+	if !m.uploads() && ev.changesRequest() {
+		m.takeOverFrom(&old)
 	}
 	setIfGiven(&m.Spec.Priority, ev.Priority)
 	setIfGiven(&m.Spec.Cost, ev.Cost)
@@ -52,7 +55,7 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	setIfGiven(&m.Spec.Group, ev.Group)
 	setIfGiven(&m.Spec.CompletionGroup, ev.CompletionGroup)
 	m.persist()
-	m.removeAll(m.Garbage[before:])
+	m.removeAll(garbage)
 	if m.Phase == PhaseQueued {
 		m.do(Queue{NotBefore: m.NotBefore})
 	}
@@ -142,8 +145,7 @@ func (u *Update) headers(now []place.Header) ([]place.Header, *errcode.Error) {
 // sourceReplaced is the value of Generation.Source after the URL that supplied the stored bytes was replaced.
 const sourceReplaced = -1
 
-// replaceSource switches to a new URL. The stored bytes are kept until the new source responds, and
-// the download resumes if the validator and the length are the same.
+// replaceSource switches to a new URL. It keeps the stored bytes; see takeOverFrom.
 func (m *machine) replaceSource(url string) {
 	m.forgetDelivery()
 	if m.uploads() {
@@ -227,10 +229,8 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	if spec.Size != old.Size || !slices.Equal(spec.Checksums(), old.Checksums()) {
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
 	}
-	if !sameFile(&old, &spec) {
-		m.Response = content.Response{} // or checkPage would expect the old content type
-	}
-	if !sameFile(&old, &spec) || !m.sameBeginning(&old, &spec) || (m.Gen.ServerSide && !m.allowsServerSide()) {
+	m.takeOverFrom(&old)
+	if !m.sameBeginning(&old, &spec) || (m.Gen.ServerSide && !m.allowsServerSide()) {
 		m.forgetDelivery()
 		m.dropGeneration()
 	}
@@ -266,22 +266,6 @@ func (m *machine) sameBeginning(a, b *request.Spec) bool {
 	lacksAttributes := b.KeepsAttributes() && !a.KeepsAttributes() && b.Destination.Scheme() == b.Source.Scheme()
 	otherCondition := m.Traits.InOrder && a.ReplaceETag != b.ReplaceETag
 	return slices.Equal(a.ObjectHeaders, b.ObjectHeaders) && !lacksAttributes && !otherCondition
-}
-
-// sameFile reports whether two specs name the same file, so that equal validators imply equal
-// content. Many servers derive validators from time and length, which can be the same for different
-// files.
-func sameFile(a, b *request.Spec) bool {
-	return SameRequest(a, b) && (b.HasChecksum() || place.FileName(a.Source.URL()) == place.FileName(b.Source.URL()))
-}
-
-// SameRequest reports whether two specs have the same method, body and source account. On a file server the user must
-// match too, because size and time cannot distinguish two users' files.
-func SameRequest(a, b *request.Spec) bool {
-	if b.Source.Scheme().ServesFiles() && place.OtherUser(a.Source.UserKey(), b.Source.UserKey()) {
-		return false
-	}
-	return a.Source.Account.Identity() == b.Source.Account.Identity() && a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
 }
 
 // setIfGiven sets *field to *value unless value is nil.

@@ -87,7 +87,7 @@ func TestAnotherURL(t *testing.T) {
 				if changed {
 					b.Source.Change()
 				}
-				url := "https://other.example/b"
+				url := before.State.Spec.Source.URL() + "?token=new"
 				b.Command(sys, "a", transfer.Update{Source: &url, SetHeaders: []place.Header{{Name: "X-Key", Value: "new"}}})
 				b.Command(sys, "a", transfer.Resume{})
 				view := b.Completed(sys, "a")

@@ -133,7 +133,8 @@ func (t *transferActor) runWork(ctx actor.Context, work func(context.Context) tr
 func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 	t.useLinks()
 	run := t.run
-	req := RequestFor(&t.state, e.URL, e.Offset, content.UnknownSize)
+	overlap := t.overlapCheck(e)
+	req := RequestFor(&t.state, e.URL, e.Offset-overlap.size, content.UnknownSize)
 	req.Whole = e.Whole
 	if e.Offset > 0 {
 		req.Size = t.state.Gen.Plan.Size
@@ -160,6 +161,10 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 		}
 		if err != nil {
 			return body.failed(err)
+		}
+		if ev := overlap.consume(c, resp); ev != nil {
+			_ = resp.Body.Close()
+			return ev
 		}
 		ev := page.judge(c, resp, transfer.Opened{
 			Response:     resp.Redacted,

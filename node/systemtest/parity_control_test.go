@@ -146,11 +146,11 @@ func parityCancel(t *testing.T) {
 
 func paritySameSource(t *testing.T) {
 	o := newOrigin(t)
-	turnOn(o, "/expired", 300<<10)
+	turnOn(o, "/3f9a1c7e5b2d4f60/f", 300<<10)
 	p := newParity(t)
-	p.create(p.spec("t", o.URL("/expired")))
+	p.create(p.spec("t", o.URL("/3f9a1c7e5b2d4f60/f")))
 	p.stored("t", 4*parityPart)
-	fresh := o.URL("/fresh")
+	fresh := o.URL("/8d2e6b0a4c1f7e93/f")
 	change := &pb.UpdateTransferRequest{Id: "t", Url: &fresh}
 	_, err := p.c.Update(p.ctx, change)
 	p.refused(err, "state.conflict") // while it runs
@@ -161,7 +161,7 @@ func paritySameSource(t *testing.T) {
 	if got.GetProgress().GetRestarts() != 0 || got.GetProgress().GetGeneration() != 1 {
 		t.Errorf("progress %v", got.GetProgress())
 	}
-	if served := o.PathBytes("/fresh"); served > o.Content().Size-4*parityPart {
+	if served := o.PathBytes("/8d2e6b0a4c1f7e93/f"); served > o.Content().Size-4*parityPart+16<<10 {
 		t.Errorf("the new URL gave %d bytes", served)
 	}
 }

@@ -81,11 +81,15 @@ func (e *Expected) previous(ctx context.Context) (webpage.Previous, error) {
 }
 
 // checkSize rejects a web server response that has the listed time or ETag but a different size. A file that merely
-// changed after it was listed has a different time or ETag, and is accepted.
+// changed after it was listed has a different time or ETag, and is accepted,
+// unless it may only grow and is smaller.
 func (e *Expected) checkSize(f *File) error {
 	listed := e.Version
 	got := &f.Version
 	encoded := f.Validator.Encoding != ""
+	if size := max(f.Size, f.ReportedSize); f.growing && !encoded && f.Size >= 0 && size < listed.Size {
+		return errcode.Shrunk(listed.Size, size)
+	}
 	if !e.From.Scheme.OverHTTP() || encoded || listed.Size < 0 || got.Size < 0 || listed.Size == got.Size {
 		return nil
 	}

@@ -251,7 +251,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	}
 	f.ParentDelayed = s.Submission.Delayed
 	f.ParentScheduled = f.RetryFor > 0 && s.Submission.Time.IsZero()
-	if e.Source != nil && f.Source.Scheme().OverHTTP() {
+	if e.Source != nil && (f.Source.Scheme().OverHTTP() || f.IgnoreSize) {
 		f.ListedSize = max(e.Source.Size, 0)
 	}
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()

@@ -21,3 +21,8 @@ func (e *Error) MayConcernOneFile() bool {
 	}
 	return e.IsResponse() && e.RetryAfter == 0
 }
+
+// Shrunk returns the error for a source that may only grow, but became smaller. The sizes are in bytes.
+func Shrunk(from, to int64) *Error {
+	return Errorf(SourceChanged, "source shrank from %d to %d bytes during the copy; copy it again to get the current content", from, to)
+}

@@ -129,7 +129,8 @@ type Spec struct {
 	// Stream is true if the client sends the content after creating the transfer. Source then refers to a temporary file, and its
 	// URL is incomplete until the content arrives.
 	Stream bool `record:"stream"`
-	// ListedSize is the source size in bytes from a sync's listing, or 0. Unlike Size, it is not enforced.
+	// ListedSize is the source size in bytes from a sync's listing, or 0. It is enforced only with IgnoreSize, as a
+	// minimum, which the first response sets if there was no listing.
 	ListedSize int64 `record:"listed_size"`
 	// ObjectHeaders holds the headers to store with an S3 object.
 	ObjectHeaders []place.Header

@@ -98,9 +98,10 @@ func (t *Transfers) start(ctx context.Context, spec *request.Spec, since time.Ti
 	s := &view.State
 	final := s.Phase == transfer.PhaseCompleted || s.Phase == transfer.PhaseCanceled
 	own := !since.IsZero() && !s.Finished.Before(since)
+	isTruncated := spec.IgnoreSize && spec.ListedSize < s.Spec.ListedSize // since an earlier run listed it
 	switch {
 	case final && own && !s.Purging:
-	case final, s.Purging, conflict, hasLostSource(s):
+	case final, s.Purging, conflict, hasLostSource(s), isTruncated:
 		return t.replace(ctx, spec)
 	case s.Phase == transfer.PhaseFailed:
 		_, err = t.Engine.Command(ctx, spec.ID, transfer.Retry{}, "")

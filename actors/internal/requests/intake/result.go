@@ -222,11 +222,8 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
 		return nil, nil
 	}
-	// If the URL has changed and there is no ETag, download the file again. Two URLs such as export?day=1 and
-	// export?day=2 may serve different files with the same name, size and date.
-	lacksTag := last != nil && last.State.Gen.Validator.ETag == ""
-	if policy.Overwrite && lacksTag && !place.IsRenewal(last.State.Spec.Source.URL(), spec.Source.URL()) {
-		return nil, nil
+	if last != nil && !spec.HasChecksum() && !in.requestsSameFile(ctx, &spec, last) {
+		remembered.Validator = content.Validator{} // export?day=1 and export?day=2 may have the same size, date and ETag
 	}
 	if policy.Overwrite && last != nil && in.changesHeaders(ctx, &spec, last) {
 		return nil, nil
@@ -252,6 +249,12 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 		return nil, err
 	}
 	return res.View, nil
+}
+
+// requestsSameFile reports whether spec requests the same file as the previous download did.
+func (in *Intake) requestsSameFile(ctx context.Context, spec *request.Spec, last *record.View) bool {
+	rec, err := in.Records.Read(ctx, last.State.Spec.ID) // views from other nodes have no headers
+	return err == nil && transfer.CompareRequests(&rec.State().Spec, spec) == place.SameFile
 }
 
 // changesHeaders reports whether spec may store its object with different headers than the previous download did.
