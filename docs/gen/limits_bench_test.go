@@ -187,7 +187,8 @@ func (b *bench) post(method, body string) error {
 	req.Header.Set("Authorization", "Bearer "+nodetest.RootToken)
 	res := nodetest.Must(nodetest.HTTPClient(b.node).Do(req))(b)
 	defer res.Body.Close()
-	if text, _ := io.ReadAll(res.Body); res.StatusCode != http.StatusOK {
+	text, _ := io.ReadAll(res.Body)
+	if res.StatusCode != http.StatusOK {
 		return errors.New(string(text))
 	}
 	return nil

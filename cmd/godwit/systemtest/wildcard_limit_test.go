@@ -14,7 +14,8 @@ import (
 func TestWildcardMatchesAreLimited_Long(t *testing.T) {
 	speedtest.Long(t)
 	const limit = 100_000
-	from, to := speedtest.MemoryDir(t), speedtest.MemoryDir(t)
+	from := speedtest.MemoryDir(t)
+	to := speedtest.MemoryDir(t)
 	for i := range limit + 1 {
 		if err := os.WriteFile(fmt.Sprint(from, "/f", i), nil, 0o600); err != nil {
 			t.Fatal(err)

@@ -78,7 +78,9 @@ func TestShortCallsWithManyValuesWaitForTheBudget(t *testing.T) {
 			_, body := syncOf(files, "a")
 			return startCall(t, b, createSync, body)
 		}
-		first, second, small := start(2*smallValues), start(2*smallValues), start(smallValues/2)
+		first := start(2 * smallValues)
+		second := start(2 * smallValues)
+		small := start(smallValues / 2)
 		if !first.handled() || second.handled() || !small.handled() {
 			t.Fatalf("handled: %t, %t, %t; want all but the second call", first.handled(), second.handled(), small.handled())
 		}

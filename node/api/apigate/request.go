@@ -190,9 +190,11 @@ func (f framing) decode(ctx context.Context, body []byte, md protoreflect.Messag
 			return nil, e
 		}
 	}
-	count, decode := translate.CountProto, translate.DecodeProto
+	count := translate.CountProto
+	decode := translate.DecodeProto
 	if f.json {
-		count, decode = translate.CountJSON, translate.DecodeJSON
+		count = translate.CountJSON
+		decode = translate.DecodeJSON
 	}
 	values, e := count(body, md)
 	if e != nil {

@@ -41,7 +41,8 @@ func (w *Watchers) Add(ctx context.Context) (done func(), e *errcode.Error) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.total--
-		if w.byNamespace[ns]--; w.byNamespace[ns] == 0 {
+		w.byNamespace[ns]--
+		if w.byNamespace[ns] == 0 {
 			delete(w.byNamespace, ns)
 		}
 	}, nil

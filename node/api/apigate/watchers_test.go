@@ -23,7 +23,9 @@ func TestWatchersLeaveRoomForOtherNamespaces(t *testing.T) {
 		}
 	}
 	for range 2 {
-		a, b, c := fillUp("a"), fillUp("b"), fillUp("c")
+		a := fillUp("a")
+		b := fillUp("b")
+		c := fillUp("c")
 		if a != maxNamespaceWatchers || b != a || a+b+c != maxWatchers {
 			t.Fatalf("namespaces got %d, %d and %d watches", a, b, c)
 		}

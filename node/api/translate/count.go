@@ -46,7 +46,8 @@ type counter struct {
 
 // add counts one value of a field, which is nil if it is unknown.
 func (c *counter) add(field protoreflect.FieldDescriptor, weight int) *errcode.Error {
-	if c.values += weight; c.values > MaxValues {
+	c.values += weight
+	if c.values > MaxValues {
 		return errcode.Errorf(errcode.TooLarge, "request has more than %d values; split it", MaxValues)
 	}
 	if field == nil || listLimits[field.FullName()] == 0 {
@@ -70,7 +71,8 @@ func isPattern(field protoreflect.FieldDescriptor) bool {
 // compiled. There are most alternatives if the commas are spread evenly over the braces.
 func (c *counter) addPattern(text string) {
 	const overhead = 5
-	braces, commas := float64(strings.Count(text, "{")), float64(strings.Count(text, ","))
+	braces := float64(strings.Count(text, "{"))
+	commas := float64(strings.Count(text, ","))
 	c.patterns += float64(overhead+len(text)) * math.Pow(1+commas/max(braces, 1), braces)
 }
 

@@ -221,14 +221,17 @@ func fieldPath(md protoreflect.MessageDescriptor, at jsontext.Pointer) (path str
 	inList := false
 	for token := range at.Tokens() {
 		if inList {
-			path, inList = path+"["+shown(token)+"]", false
+			path += "[" + shown(token) + "]"
+			inList = false
 			continue
 		}
 		field := fieldNamed(md, token)
 		if field == nil {
 			return join(path, shown(token))
 		}
-		path, md, inList = join(path, field.JSONName()), field.Message(), field.IsList()
+		path = join(path, field.JSONName())
+		md = field.Message()
+		inList = field.IsList()
 		if field.IsMap() {
 			break
 		}

@@ -54,8 +54,10 @@ func (c *Config) endpoints(ctx context.Context) (all []endpoint, err error) {
 		for _, ip := range ips {
 			one := cfg.Copy()
 			tries := slices.DeleteFunc(hostsOf(one), func(other *pgconn.FallbackConfig) bool { return !sameHost(host, other) })
-			one.Host, one.Port = host.Host, host.Port
-			one.TLSConfig, one.Fallbacks = tries[0].TLSConfig, tries[1:]
+			one.Host = host.Host
+			one.Port = host.Port
+			one.TLSConfig = tries[0].TLSConfig
+			one.Fallbacks = tries[1:]
 			one.LookupFunc = func(context.Context, string) ([]string, error) { return []string{ip}, nil }
 			_, address := pgconn.NetworkAddress(ip, host.Port)
 			all = append(all, endpoint{address, one})

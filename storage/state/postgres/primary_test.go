@@ -155,7 +155,8 @@ func TestTwoPromotedStandbys(t *testing.T) {
 			if name == "hidden timelines" {
 				parameters = hideHistory(t, old)
 			}
-			stray, good := old.Standby(t), old.Standby(t)
+			stray := old.Standby(t)
+			good := old.Standby(t)
 			s := running(t, urlOf(uniqueName(), old, stray, good)+parameters)
 			awaitRecord(t, stray, s, "before")
 			awaitRecord(t, good, s, "before")
@@ -175,7 +176,8 @@ func TestTwoPromotedStandbys(t *testing.T) {
 
 func TestEmptyDatabaseIsNotUsed(t *testing.T) {
 	t.Parallel()
-	good, empty := postgrestest.New(t), shared(t)
+	good := postgrestest.New(t)
+	empty := shared(t)
 	schema := uniqueName()
 	url := urlOf(schema, empty, good)
 	wantError(t, create(t.Context(), open(t, url), "k"), storage.ErrUnavailable, "are primaries")

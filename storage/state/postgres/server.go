@@ -48,7 +48,8 @@ func identify(ctx context.Context, conn *pgconn.PgConn, address, schema string) 
 	s := server{started: string(row[0]), address: address, writable: string(row[2]) == "off", hasState: string(row[3]) == "t"}
 	// Managed services may refuse the remaining queries.
 	if row, _ := queryRow(ctx, conn, selectHistory); row != nil {
-		s.system, s.timeline = string(row[0]), string(row[1])
+		s.system = string(row[0])
+		s.timeline = string(row[1])
 	}
 	row, _ = queryRow(ctx, conn, selectNodes)
 	s.inUse = row != nil

@@ -117,7 +117,8 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 			return nil
 		}
 		name, err := filepath.Rel(at, file)
-		if found = append(found, uploadSource{file, path.Join(below, name)}); len(found) > maxTargets {
+		found = append(found, uploadSource{file, path.Join(below, name)})
+		if len(found) > maxTargets {
 			return fs.SkipAll
 		}
 		return err
