@@ -293,6 +293,8 @@ func TestRefusedValues(t *testing.T) {
 		"extraVolumeMounts[0].name=a":                                                          "mountPath",
 		"serviceMonitor.enabled=true":                                                          "serviceMonitor.tokenSecret",
 		"serviceMonitor.enabled=true,serviceMonitor.tokenSecret=keys,keys.existingSecret=keys": "serviceMonitor.tokenSecret",
+		"serviceMonitor.enabled=true,serviceMonitor.tokenSecret=monitor":                       "serviceMonitor.clientSecret",
+		"serviceMonitor.enabled=true,serviceMonitor.tokenSecret=monitor,tls.clientCerts=null":  "serviceMonitor.clientSecret",
 		"serviceMonitor.on=true":                                                               "serviceMonitor",
 	} {
 		out, trouble, err := helm(t, "template", "trial", "godwit", "--kube-version", kubeVersion,

@@ -150,3 +150,21 @@ func TestClientCertsAreConfiguredOnlyIfOptional(t *testing.T) {
 		}
 	}
 }
+
+// The key of the nodes would let Prometheus join the cluster.
+func TestPrometheusGetsOnlyItsOwnCertificate(t *testing.T) {
+	for set, want := range map[string]any{
+		"serviceMonitor.clientSecret=prometheus":                          "prometheus",
+		"serviceMonitor.clientSecret=prometheus,tls.clientCerts=optional": "prometheus",
+		"tls.clientCerts=optional":                                        nil,
+		"tls.enabled=false":                                               nil,
+	} {
+		objects := renderMinimal(t, "serviceMonitor.enabled=true,serviceMonitor.tokenSecret=monitor,"+set)
+		endpoint := at(t, objects["ServiceMonitor/trial-godwit"], "spec", "endpoints", 0)
+		cert := at(t, endpoint, "tlsConfig", "cert", "secret", "name")
+		key := at(t, endpoint, "tlsConfig", "keySecret", "name")
+		if cert != want || key != want {
+			t.Errorf("with %s, the certificate is in %v and the key in %v, want %v", set, cert, key, want)
+		}
+	}
+}

@@ -189,8 +189,8 @@ serviceMonitor:
   # A Secret whose key "token" has a token of the role monitor. Required; you can
   # create the Secret after the installation.
   tokenSecret: ""
-  # A Secret with a certificate for calling (client.pem, client.key), which nodes
-  # with tls ask for. That of the nodes themselves when empty.
+  # A Secret with a client certificate from `godwit certs client`. Required with
+  # tls, unless tls.clientCerts is optional.
   clientSecret: ""
   clientCert: client.pem
   clientKey: client.key

@@ -194,5 +194,9 @@ are missing too, and a pod without its group could not read its keys. The value 
 {{- if and .Values.tls.certManager.enabled (not .Values.tls.certManager.issuerRef.name) -}}
 {{- fail "tls.certManager.issuerRef.name: name the issuer" -}}
 {{- end -}}
+{{- $needsClientCert := ne (toString .Values.tls.clientCerts) "optional" -}}
+{{- if and .Values.serviceMonitor.enabled $needsClientCert (not .Values.serviceMonitor.clientSecret) -}}
+{{- fail "serviceMonitor.clientSecret: name a Secret with a certificate from 'godwit certs client', or set tls.clientCerts=optional; see the chart's README" -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}

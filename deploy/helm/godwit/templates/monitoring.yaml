@@ -36,14 +36,6 @@ spec:
         keySecret:
           name: {{ .Values.serviceMonitor.clientSecret | quote }}
           key: {{ .Values.serviceMonitor.clientKey }}
-        {{- else }}
-        cert:
-          secret:
-            name: {{ include "godwit.tlsSecret" . | quote }}
-            key: {{ .Values.tls.cert }}
-        keySecret:
-          name: {{ include "godwit.tlsSecret" . | quote }}
-          key: {{ .Values.tls.key }}
         {{- end }}
       {{- end }}
 {{- end }}
