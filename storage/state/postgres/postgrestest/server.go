@@ -121,6 +121,8 @@ func open(create func(dir string) error) (*Server, error) {
 func (s *Server) Start() (err error) {
 	host, port, _ := net.SplitHostPort(s.Addr)
 	args := []string{"-D", "data", "-h", host, "-p", port, "--unix-socket-directories=", "--fsync=off", "--shared-buffers=16MB"}
+	// Otherwise the checkpoint of one base backup can remove the log that a concurrent one needs.
+	args = append(args, "--wal-keep-size=256MB")
 	s.stop, err = serve(URL(s.Addr), s.dir, "postgres", append(args, s.Settings...)...)
 	return err
 }
