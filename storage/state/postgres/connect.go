@@ -66,20 +66,24 @@ func (c *Config) endpoints(ctx context.Context) (all []endpoint, err error) {
 	return all, err
 }
 
-// visit connects to the endpoints concurrently. It returns the primaries among them, and the errors of the others.
-func visit(ctx context.Context, endpoints []endpoint, schema string) ([]candidate, error) {
+// visit connects to the endpoints concurrently. It returns the primaries among them, and the errors of the others. It
+// calls answered for each primary, as soon as it is found.
+func (p *primary) visit(ctx context.Context, endpoints []endpoint, answered func()) ([]candidate, error) {
 	ctx = context.WithValue(ctx, connecting{}, true)
 	found := make([]candidate, len(endpoints))
 	errs := make([]error, len(endpoints))
 	panics.ForEach(ctx, len(endpoints), endpoints, func(i int, e endpoint) {
 		e.cfg.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) (err error) {
-			if found[i].server, err = identify(ctx, conn, e.address, schema); err != nil {
+			if found[i].server, err = identify(ctx, conn, e.address, p.cfg.schema, p.current()); err != nil {
 				return err
 			}
 			found[i].blocker = findBlocker(ctx, conn)
 			return conn.Exec(ctx, keepAlive).Close()
 		}
 		conn, err := pgconn.ConnectConfig(ctx, e.cfg)
+		if err == nil {
+			answered()
+		}
 		found[i].conn = conn
 		errs[i] = cmp.Or(errors.Unwrap(err), err) // the wrapper only repeats the user and the database
 	})

@@ -80,14 +80,18 @@ func (p *primary) connect(ctx context.Context) (*pgconn.PgConn, error) {
 		first = append(first, endpoints[i])
 		endpoints = slices.Delete(endpoints, i, i+1)
 	}
-	found, err := visit(ctx, first, p.cfg.schema)
+	// With a long connect_timeout, a silent host would make every request time out although a primary has answered.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	limitWait := func() { time.AfterFunc(connectTimeout, cancel) }
+	found, err := p.visit(ctx, first, limitWait)
 	mayBeRunning := err != nil || (len(first) == 0 && lookupErr != nil)
 	unchanged := len(found) > 0 && found[0].is(before)
 	if unchanged && p.connected.Load() {
 		found[0].inUse = true
 	}
 	if !unchanged || found[0].rank(before) < topRank {
-		more, moreErr := visit(ctx, endpoints, p.cfg.schema)
+		more, moreErr := p.visit(ctx, endpoints, limitWait)
 		found = append(found, more...)
 		err = errors.Join(err, moreErr, lookupErr)
 	}

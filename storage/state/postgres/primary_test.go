@@ -266,6 +266,38 @@ func TestServerWithSeveralAddresses(t *testing.T) {
 	check(t, get(t.Context(), open(t, url), "before"))
 }
 
+func TestSilentHostDoesNotBlockThePrimary(t *testing.T) {
+	t.Parallel()
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	t.Cleanup(func() { _ = silent.Close() })
+	server := shared(t).Copy(t)
+	s := running(t, fresh(silent.Addr().String()+","+server.Addr)+"&connect_timeout=600")
+
+	server.Crash()
+	check(t, server.Start())
+	wantRecovery(t, s, "before")
+}
+
+// A managed service logs an error for each query that it refuses, so the periodic check must not repeat one.
+func TestHistoryIsQueriedOnceForEachServer(t *testing.T) {
+	t.Parallel()
+	server := shared(t).Copy(t)
+	s := running(t, fresh(server.Addr)+hideHistory(t, server))
+	execute(t, server, "GRANT EXECUTE ON FUNCTION pg_current_wal_lsn, pg_walfile_name, pg_control_system TO PUBLIC")
+	s.pool.primary.recheck(t.Context())
+	if timeline := s.pool.primary.current().timeline; timeline != "" {
+		t.Errorf("the same server was asked again, and reported timeline %s", timeline)
+	}
+
+	server.Crash()
+	check(t, server.Start())
+	wantRecovery(t, s, "before")
+	if s.pool.primary.current().timeline == "" {
+		t.Error("the restarted server was not asked for its timeline")
+	}
+}
+
 func TestMovedAddress(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"visible timelines", "hidden timelines", "pooler"} {

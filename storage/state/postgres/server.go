@@ -34,8 +34,9 @@ type server struct {
 // is reports whether s and other describe the same server.
 func (s server) is(other server) bool { return s.started == other.started }
 
-// identify describes the server of a new connection. It fails for a standby.
-func identify(ctx context.Context, conn *pgconn.PgConn, address, schema string) (server, error) {
+// identify describes the server of a new connection. It fails for a standby. known is the result of an earlier call, or
+// the zero value.
+func identify(ctx context.Context, conn *pgconn.PgConn, address, schema string, known server) (server, error) {
 	row, err := queryRow(ctx, conn, fmt.Sprintf(selectServer, schema))
 	switch {
 	case err != nil:
@@ -46,8 +47,11 @@ func identify(ctx context.Context, conn *pgconn.PgConn, address, schema string) 
 		return server{}, errStandby
 	}
 	s := server{started: string(row[0]), address: address, writable: string(row[2]) == "off", hasState: string(row[3]) == "t"}
-	// Managed services may refuse the remaining queries.
-	if row, _ := queryRow(ctx, conn, selectHistory); row != nil {
+	// Managed services may refuse the remaining queries, and log each refusal. A primary keeps its history until it restarts.
+	if s.is(known) {
+		s.system = known.system
+		s.timeline = known.timeline
+	} else if row, _ := queryRow(ctx, conn, selectHistory); row != nil {
 		s.system = string(row[0])
 		s.timeline = string(row[1])
 	}
