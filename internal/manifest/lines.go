@@ -108,7 +108,11 @@ func (p *lineParser) nextRow(text []byte) []byte {
 	if cells, _ := p.split(string(line), p.separator); !p.hasURL(cells) {
 		return row
 	}
-	for inner := range bytes.Lines(row[len(line):]) {
+	later := row[len(line):]
+	if p.separator != '\t' { // a note may list URLs, whereas a stray closing quote is part of a row
+		later = row[bytes.LastIndexByte(row, '\n')+1:]
+	}
+	for inner := range bytes.Lines(later) {
 		if cells, _ := p.split(string(inner), p.separator); len(cells) >= len(p.columns) && p.hasURL(cells) {
 			return line
 		}
@@ -123,24 +127,45 @@ func csvReader(in io.Reader, separator rune) *csv.Reader {
 	return r
 }
 
-// split returns a row's cells without their quotes. A quote is literal inside an unquoted cell, and wherever it would
-// join cells of a tab-separated table, since most of those have no quoting. If a quoted cell is malformed, split returns
-// an error along with the text between the separators.
+// split returns a row's cells without their quotes. Scripts often do not escape quotes, so a row that is not valid CSV
+// is accepted if the ends of its cells are clear. A quote is also literal wherever it would join cells of a tab-separated
+// table, since most of those have no quoting. Along with an error, split returns the text between the separators.
 func (p *lineParser) split(text string, separator rune) ([]string, error) {
 	cells := strings.Split(text, string(separator))
 	if !strings.Contains(text, `"`) {
 		return trimCells(cells), nil
 	}
+	text = strings.TrimRight(text, " ")
 	quoted, err := csvReader(strings.NewReader(text), separator).Read()
 	joinsCells := separator == '\t' && len(quoted) < min(len(cells), len(p.columns))
 	if err == nil && !joinsCells {
 		return trimCells(quoted), nil
 	}
-	opensQuote := func(cell string) bool { return strings.HasPrefix(strings.TrimSpace(cell), `"`) }
-	if separator != '\t' && slices.ContainsFunc(cells, opensQuote) {
+	hasOpenQuote := slices.ContainsFunc(cells, leavesQuoteOpen)
+	quoted = splitLazily(text, separator)
+	fitsTable := len(quoted) == len(p.columns) || (len(p.columns) == 0 && hasOpenQuote)
+	switch {
+	case quoted != nil && (len(quoted) == len(cells) || fitsTable):
+		return trimCells(quoted), nil
+	case hasOpenQuote && separator != '\t':
 		return cells, errors.New(`invalid quoting: enclose the whole cell in quotes, and write a quote inside it as ""`)
 	}
 	return trimCells(cells), nil
+}
+
+// splitLazily splits a row that has unescaped quotes. It returns nil if the last cell has no closing quote.
+func splitLazily(text string, separator rune) []string {
+	r := csvReader(strings.NewReader(text+"\n"), separator)
+	r.LazyQuotes = true
+	cells, err := r.Read()
+	if err != nil || strings.HasSuffix(cells[len(cells)-1], "\n") {
+		return nil
+	}
+	return cells
+}
+
+func leavesQuoteOpen(cell string) bool {
+	return strings.HasPrefix(strings.TrimSpace(cell), `"`) && strings.Count(cell, `"`)%2 == 1
 }
 
 // hasURL reports whether a row has a URL in a column that can be a download source.

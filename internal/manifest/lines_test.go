@@ -100,12 +100,34 @@ func TestStrayQuotes(t *testing.T) {
 		"url\tnote\tmd5\nhttp://h/a\t\"see\nhttp://h/c\"\tMD5HEX\nhttp://h/b\t\"x\ty\"\tMD5HEX",
 		"note\turl\tmd5\n\"two\nlines\"\thttp://h/a\tMD5HEX\n\"12\"\"\"\t\"http://h/b\"\tMD5HEX",
 		"note,url,md5\n\"two\nlines\",http://h/a,MD5HEX\n\"x,y\",http://h/b,MD5HEX",
+		"url,md5,note\nhttp://h/a,MD5HEX,\"see\nhttp://h/c, http://h/d, and more\nat home\"\nhttp://h/b,MD5HEX,",
 		"url\tnote\tmd5\nhttp://h/a\t\"x\ny\tz\"\tMD5HEX\nhttp://h/b\t\tMD5HEX",
 	} {
 		checkList(t, text, "http://h/a md5:MD5HEX, http://h/b md5:MD5HEX")
 	}
-	for _, row := range []string{`http://h/a,"Best of`, `http://h/a,"Best" of`, `"http://h/a,x`} {
+	for _, row := range []string{`http://h/a,"Best of`, `http://h/a,"Best, of" all`, `"http://h/a,x`} {
 		checkOptions(t, Options{}, "url,note\n"+row+"\nhttp://h/b,12\"", "http://h/b !2")
+	}
+}
+
+func TestUnescapedQuotes(t *testing.T) {
+	for text, name := range map[string]string{
+		`url,note,name|http://h/a,"a, b",5" disk`:               `5" disk`,
+		`url,note,name|"http://h/a",5" disk,x`:                  "x",
+		`url,note,name|"http://h/a","5" disk","x"`:              "x",
+		`url,note,name|"http://h/a","5" disk, big","x"`:         "x",
+		`url,note,name|"http://h/a","The "Best" of","x"`:        "x",
+		`url,note,name|"http://h/a","The \"Best\" of","x"`:      "x",
+		`url,note,name|"http://h/a",="007","x"`:                 "x",
+		`url,note,name|http://h/a,"Best" of,"x"`:                "x",
+		`url,name,note|http://h/a,x,"Best" of`:                  "x",
+		`url,name,note|"http://h/a",5" disk`:                    `5" disk`,
+		`url;name|"http://h/a" ; "x"`:                           "x",
+		`"note, long","url","name" |"n","http://h/a","x"`:       "x",
+		`"w, h",width ("),url,name|1,2,http://h/a,x`:            "x",
+		"url\tname\tnote|http://h/a\t\"x \"\"1\"\"\"\t5\" disk": `x "1"`,
+	} {
+		checkList(t, strings.Replace(text, "|", "\n", 1), "http://h/a >"+name)
 	}
 }
 
