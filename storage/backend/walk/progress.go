@@ -15,6 +15,8 @@ const (
 	// sampleRate is the average number of names for each one that [Progress] remembers. The chance that spareEntries
 	// different names include none of these is below 1e-33.
 	sampleRate = 128
+	// maxNames is the number of names at which [Progress] forgets them all. It still detects a cycle of 100 million entries.
+	maxNames = 900_000
 )
 
 // Progress detects a listing that repeats itself and would never end. It accepts entries in any order, duplicates and
@@ -45,7 +47,7 @@ func (p *Progress) Entry(name string) *errcode.Error {
 	sampled := p.atPageStart || hash%sampleRate == 0
 	p.atPageStart = false
 	if sampled && !p.seen[hash] {
-		if p.seen == nil {
+		if p.seen == nil || len(p.seen) == maxNames {
 			p.seen = map[uint64]bool{}
 		}
 		p.seen[hash] = true

@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"cmp"
 	"strconv"
 	"testing"
 )
@@ -53,5 +54,17 @@ func TestProgress(t *testing.T) {
 		if (tc.failsBy == 0 && n < length) || (tc.failsBy > 0 && n > tc.failsBy) {
 			t.Errorf("%s: stopped at page %d of %d, want a failure by page %d (0 for none)", name, n, length, tc.failsBy)
 		}
+	}
+}
+
+func TestProgressOfAHugeListing(t *testing.T) {
+	var p Progress
+	for n := range maxNames + 10 {
+		if e := cmp.Or(p.Page(), p.Entry(strconv.Itoa(n))); e != nil {
+			t.Fatalf("page %d: %v", n, e)
+		}
+	}
+	if len(p.seen) > maxNames {
+		t.Errorf("%d names are kept, want at most %d", len(p.seen), maxNames)
 	}
 }
