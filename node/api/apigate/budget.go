@@ -10,9 +10,13 @@ import (
 	"io/fs"
 	"os"
 	"runtime/debug"
+	"sync"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
+	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/node/api/translate"
 	"godwit/transfer/errcode"
 )
@@ -22,6 +26,8 @@ const (
 	bufferStep  = 1 << 20 // bytes of maxBuffered that a body reserves at a time
 	// smallValues is the number of values up to which a request is decoded without waiting for the budget.
 	smallValues = 25_000
+	// slowCall is how long a large call is handled before it makes room for the next one.
+	slowCall = time.Minute
 )
 
 // errBusy is returned when the node has no room for another large request. It deliberately does not use the
@@ -39,18 +45,22 @@ type Budget struct {
 	// separate because a streaming call, such as a folder comparison, can run for hours and must not block unary calls,
 	// such as creating a sync.
 	unary, streaming pool
+	// slow takes over the calls that run for longer than slowCall, because their job is long, or their client or a
+	// server has stalled. They still hold their request, but not the memory that decoding it took.
+	slow pool
 }
 
-// pool has room for one request of the maximum size. A call reserves bytes before values, so calls cannot deadlock.
+// pool limits the total size of requests. A call reserves bytes before values, so calls cannot deadlock.
 type pool struct{ bytes, values *semaphore.Weighted }
 
-func newPool() pool {
-	return pool{bytes: semaphore.NewWeighted(MaxListRequest), values: semaphore.NewWeighted(translate.MaxValues)}
+// newPool returns a pool with room for n requests of the maximum size.
+func newPool(n int64) pool {
+	return pool{bytes: semaphore.NewWeighted(n * MaxListRequest), values: semaphore.NewWeighted(n * translate.MaxValues)}
 }
 
 // NewBudget returns a budget that creates its temporary files in dir.
 func NewBudget(dir string) *Budget {
-	return &Budget{dir: dir, disk: semaphore.NewWeighted(maxBuffered), unary: newPool(), streaming: newPool()}
+	return &Budget{dir: dir, disk: semaphore.NewWeighted(maxBuffered), unary: newPool(1), streaming: newPool(1), slow: newPool(2)}
 }
 
 // load reads a request body of at most MaxListRequest bytes and adds its size to held.
@@ -98,6 +108,32 @@ func (b *Budget) load(ctx context.Context, r io.Reader, held *reservation) (body
 	}
 	cipher.NewCTR(block, iv).XORKeyStream(body, body)
 	return body, nil
+}
+
+// moveIfSlow moves a call's reservation to the slow pool after slowCall, as soon as that has room. The caller must not
+// use held until it has called stop.
+func (b *Budget) moveIfSlow(ctx context.Context, held *reservation) (stop func()) {
+	if held.bytes == 0 && held.values == 0 {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var mover sync.WaitGroup
+	mover.Go(panics.Guard(ctx, func() {
+		if retry.Sleep(ctx, slowCall) != nil {
+			return
+		}
+		moved := reservation{pool: b.slow}
+		if moved.addBytes(ctx, held.bytes) != nil || moved.addValues(ctx, held.values) != nil {
+			moved.release()
+			return
+		}
+		held.release()
+		*held = moved
+	}))
+	return func() {
+		cancel()
+		mover.Wait()
+	}
 }
 
 // reservation is the part of a pool that one call holds.

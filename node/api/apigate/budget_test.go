@@ -142,6 +142,33 @@ func TestLongCallsDoNotBlockLargeCalls(t *testing.T) {
 	})
 }
 
+func TestSlowCallsMakeRoom(t *testing.T) {
+	for _, path := range []string{createSync, comparePlaces} {
+		synctest.Test(t, func(t *testing.T) {
+			b := smallBudget(t)
+			b.slow.bytes = semaphore.NewWeighted(largeBody)
+			var calls []heldCall
+			for range 3 {
+				calls = append(calls, startCall(t, b, path, bodyOfSize(largeBody)))
+			}
+			synctest.Sleep(3 * slowCall)
+			if !calls[1].handled() || calls[2].handled() {
+				t.Fatalf("%s: handled: %t, %t; want only the second call", path, calls[1].handled(), calls[2].handled())
+			}
+			calls[0].cancel()
+			<-calls[2].received
+			calls[1].cancel()
+			calls[2].cancel()
+			synctest.Wait()
+			for _, p := range []pool{b.unary, b.streaming, b.slow} {
+				if !p.bytes.TryAcquire(largeBody) {
+					t.Errorf("%s: the budget was not released", path)
+				}
+			}
+		})
+	}
+}
+
 func TestBodyThatCannotBeBufferedGetsARetryableError(t *testing.T) {
 	for code, prepare := range map[errcode.Code]func(*Budget){
 		errcode.NotOwner:         func(b *Budget) { b.disk = semaphore.NewWeighted(MaxRequest) },

@@ -109,6 +109,8 @@ func (b *Budget) ReadBody(next http.Handler) http.Handler {
 		switch {
 		case e == nil:
 			held.collect()
+			stop := b.moveIfSlow(r.Context(), held)
+			defer stop()
 			r = r.WithContext(context.WithValue(r.Context(), decodedKey{}, message))
 			r.Body = io.NopCloser(bytes.NewReader(frame.emptyMessage()))
 			r.ContentLength = -1
