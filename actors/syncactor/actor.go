@@ -202,7 +202,10 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 		}
 		sealed := call.GetSealed()
 		var failure *errcode.Error
-		if spec.LongList.Name != "" {
+		if r.FullBody != nil {
+			spec.Filter.Files = r.List.Files
+			spec.Checksums = r.List.Checksums
+		} else if spec.LongList.Name != "" {
 			sealed, failure = a.seal(spec)
 		}
 		return syncs.Create{

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
@@ -186,6 +188,24 @@ func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page plan.Page
 		return err
 	})
 	return *spec.ForPage(entries, pass.Rules()), failure
+}
+
+// createRequest returns the request that carries call, whose sealed settings are those of spec without its long list.
+func (s *Requests) createRequest(spec *plan.Spec, call *recordpb.SyncCall) message.EntityRequest {
+	at := syncAt(spec.Name)
+	request := message.EntityRequest{At: at, Op: message.OpCreate}
+	if spec.LongList.Name == "" {
+		return request
+	}
+	request.List = plan.List{Files: spec.Filter.Files, Checksums: spec.Checksums}
+	request.FullBody = sync.OnceValues(func() (_ []byte, err error) {
+		full := proto.CloneOf(call)
+		if full.Sealed, err = record.SealSync(spec, at.Key(), s.Sealer); err != nil {
+			return nil, err
+		}
+		return proto.Marshal(full)
+	})
+	return request
 }
 
 // readList loads the separately stored path and checksum list for state.Spec. It does not load the path lists of

@@ -101,7 +101,7 @@ func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.S
 	if call.GetRun() {
 		call.Disks = record.EncodeDisks(found)
 	}
-	sealed, err := record.SealSync(&own, syncAt(own.Name).Key(), s.Sealer)
+	sealed, err := record.SealSync(own.WithoutLongList(), syncAt(own.Name).Key(), s.Sealer)
 	if err != nil {
 		return nil, backend.AsError(err)
 	}
@@ -113,9 +113,10 @@ func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.S
 	}
 	call.Sealed = sealed
 	call.Takeover = record.EncodeSourceChange(takeover)
-	state, err := s.call(ctx, own.Name, message.OpCreate, call)
+	request := s.createRequest(&own, call)
+	state, err := s.send(ctx, request, call)
 	if syncAt(own.Name).Unreadable(err) && s.restoreList(ctx, &own) {
-		return s.call(ctx, own.Name, message.OpCreate, call)
+		return s.send(ctx, request, call)
 	}
 	return state, err
 }
@@ -147,6 +148,10 @@ func (s *Requests) check(ctx context.Context, spec *plan.Spec) error {
 func syncAt(name string) record.Address { return record.Address{Kind: record.KindSync, ID: name} }
 
 func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
+	return s.send(ctx, message.EntityRequest{At: syncAt(name), Op: op}, call)
+}
+
+func (s *Requests) send(ctx context.Context, request message.EntityRequest, call *recordpb.SyncCall) (*syncs.State, error) {
 	if syncs.IsLongScope(call.GetFiles()) {
 		if err := s.RequireFormat(func() uint32 { return record.FormatLongLists }); err != nil {
 			return nil, err
@@ -155,11 +160,11 @@ func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.Syn
 	call.Caller = caller.Name(ctx)
 	call.CallerUser = caller.User(ctx)
 	res := &recordpb.Sync{}
-	err := entity.Ask(ctx, s.Router, syncAt(name), op, call, res)
+	err := entity.AskWith(ctx, s.Router, request, call, res)
 	if err != nil || res.GetId() == "" {
 		return nil, err
 	}
-	return s.decode(name, res)
+	return s.decode(request.At.ID, res)
 }
 
 func (s *Requests) decode(name string, res *recordpb.Sync) (*syncs.State, error) {

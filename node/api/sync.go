@@ -113,6 +113,7 @@ func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.Cre
 	if e != nil {
 		return nil, e
 	}
+	req.Msg.Sync.Checksums = nil // spec has its own copy, and the map can take 70 MiB
 	if err := syncio.CheckNewSync(ctx, s.places(ctx), &spec, source); err != nil {
 		return nil, err
 	}

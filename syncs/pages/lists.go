@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -27,11 +28,7 @@ func pieceName(list string, number int) string { return fmt.Sprint(listMark, lis
 
 // PutList durably stores a list under its [plan.List.Name]. It is idempotent.
 func (s *Store) PutList(ctx context.Context, name string, list plan.List) error {
-	m := &recordpb.SyncSpec{Files: list.Files, Checksums: make(map[string]string, len(list.Checksums))}
-	for file, sum := range list.Checksums {
-		m.Checksums[file] = sum.String()
-	}
-	body, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	body, err := encodeList(list)
 	if err != nil {
 		return s.fail("write list", name, storage.ErrInvalid, err)
 	}
@@ -42,6 +39,28 @@ func (s *Store) PutList(ctx context.Context, name string, list plan.List) error 
 		}
 	}
 	return nil
+}
+
+// encodeList converts only a few checksums at a time, to save memory. Concatenated messages decode as one.
+func encodeList(list plan.List) ([]byte, error) {
+	const pathOverhead, checksumOverhead = 3, 16 // tags, lengths and the algorithm
+	options := proto.MarshalOptions{Deterministic: true}
+	body := make([]byte, 0, list.Size()+pathOverhead*len(list.Files)+checksumOverhead*len(list.Checksums))
+	body, err := options.MarshalAppend(body, &recordpb.SyncSpec{Files: list.Files})
+	if err != nil {
+		return nil, err
+	}
+	sums := map[string]string{}
+	for files := range slices.Chunk(list.ChecksumPaths(), 1000) {
+		clear(sums)
+		for _, file := range files {
+			sums[file] = list.Checksums[file].String()
+		}
+		if body, err = options.MarshalAppend(body, &recordpb.SyncSpec{Checksums: sums}); err != nil {
+			return nil, err
+		}
+	}
+	return body, nil
 }
 
 // Lists loads the stored lists named by the keys of wanted. See [IsLost] for its errors.

@@ -47,12 +47,19 @@ func (l List) Name() string {
 		add(path)
 	}
 	add("")
-	for _, path := range slices.Sorted(maps.Keys(l.Checksums)) {
+	for _, path := range l.ChecksumPaths() {
 		add(path)
 		add(l.Checksums[path].String())
 	}
 	_ = w.Flush()
 	return hex.EncodeToString(hash.Sum(nil)[:16])
+}
+
+// ChecksumPaths returns the paths that have a checksum, in order.
+func (l List) ChecksumPaths() []string {
+	paths := slices.AppendSeq(make([]string, 0, len(l.Checksums)), maps.Keys(l.Checksums))
+	slices.Sort(paths)
+	return paths
 }
 
 // Size returns the length of all paths and digests in bytes.

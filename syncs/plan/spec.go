@@ -465,30 +465,48 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 func normalizeLists(s *Spec) *errcode.Error {
 	f := &s.Filter
 	for _, list := range []*[]string{&f.Include, &f.Exclude, &f.Files} {
-		*list = slices.Compact(slices.Sorted(slices.Values(*list)))
+		sorted := slices.Concat(*list) // a copy that is nil if the list is empty
+		slices.Sort(sorted)
+		*list = slices.Compact(sorted)
 	}
 	for _, path := range f.Files {
 		if e := CheckPath(strings.TrimSuffix(path, "/")); e != nil {
 			return errcode.Invalid(e.Code, "filter.files", "%.80q: %s", path, e.Message)
 		}
 	}
-	var sums map[string]content.Checksum
-	if len(s.Checksums) > 0 {
-		sums = make(map[string]content.Checksum, len(s.Checksums))
+	if e := normalizeChecksums(s); e != nil {
+		return e
 	}
-	for _, path := range slices.Sorted(maps.Keys(s.Checksums)) {
-		sum, e := content.ReadChecksum(s.Checksums[path].String())
-		if e = cmp.Or(CheckPath(path), e); e != nil {
-			return errcode.Invalid(e.Code, "checksums", "%.80q: %s", path, e.Message)
-		}
-		sums[path] = sum
-	}
-	s.Checksums = sums
 	if e := s.setLongList(); e != nil {
 		return e
 	}
 	selection := s.Selection()
 	return selection.Err()
+}
+
+// normalizeChecksums copies the map only if a checksum changes, because it can have a million entries.
+func normalizeChecksums(s *Spec) *errcode.Error {
+	var irregular []string
+	for path, sum := range s.Checksums {
+		if normal, e := content.ReadChecksum(sum.String()); normal != sum || cmp.Or(CheckPath(path), e) != nil {
+			irregular = append(irregular, path)
+		}
+	}
+	switch {
+	case len(s.Checksums) == 0:
+		s.Checksums = nil
+	case len(irregular) > 0:
+		s.Checksums = maps.Clone(s.Checksums)
+	}
+	slices.Sort(irregular)
+	for _, path := range irregular {
+		sum, e := content.ReadChecksum(s.Checksums[path].String())
+		if e = cmp.Or(CheckPath(path), e); e != nil {
+			return errcode.Invalid(e.Code, "checksums", "%.80q: %s", path, e.Message)
+		}
+		s.Checksums[path] = sum
+	}
+	return nil
 }
 
 func checkSchedule(s *Spec) *errcode.Error { return schedule.Check(s.Every, s.Cron) }

@@ -28,13 +28,19 @@ type Requester interface {
 
 // Ask sends a request to an entity and decodes the response into res, unless res is nil.
 func Ask(ctx context.Context, through Requester, at record.Address, op string, req, res proto.Message) error {
+	return AskWith(ctx, through, message.EntityRequest{At: at, Op: op}, req, res)
+}
+
+// AskWith is like [Ask], but takes the request to send, whose Body it sets to req.
+func AskWith(ctx context.Context, through Requester, r message.EntityRequest, req, res proto.Message) error {
 	body, err := proto.Marshal(req)
 	if err != nil {
-		return errcode.Errorf(errcode.Internal, "encode %s: %v", op, err)
+		return errcode.Errorf(errcode.Internal, "encode %s: %v", r.Op, err)
 	}
-	listed := op == message.OpGet && ctx.Value(forList{}) != nil
-	answer, err := through.Request(ctx, &message.EntityRequest{At: at, Op: op, Body: body, Listed: listed})
-	if waitsForRecord(at.Kind, op) {
+	r.Body = body
+	r.Listed = r.Op == message.OpGet && ctx.Value(forList{}) != nil
+	answer, err := through.Request(ctx, &r)
+	if waitsForRecord(r.At.Kind, r.Op) {
 		err = record.AsOutage(err)
 	}
 	if err != nil {
@@ -44,7 +50,7 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 		return nil
 	}
 	if err := proto.Unmarshal(answer.Body, res); err != nil {
-		return errcode.Errorf(errcode.Internal, "failed to decode the response to %s", op)
+		return errcode.Errorf(errcode.Internal, "failed to decode the response to %s", r.Op)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -18,6 +19,10 @@ type EntityRequest struct {
 	// Listed marks an OpGet that is part of a list request. The shard caches the response while the entity stays idle,
 	// so that repeated listings do not have to read the record.
 	Listed bool
+	// List is a sync's long list, which Body omits so that an owner on this node needs no copy of it. FullBody is set
+	// along with it, and returns the body that includes the list, for an owner on another node.
+	List     plan.List
+	FullBody func() ([]byte, error)
 }
 
 // TransferID implements ForTransfer.

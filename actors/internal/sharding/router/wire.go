@@ -9,6 +9,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -42,6 +43,11 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 	case *message.EntityRequest:
 		var res clusterpb.EntityResult
 		call := &clusterpb.EntityCall{Kind: string(msg.At.Kind), Id: msg.At.ID, Op: msg.Op, Body: msg.Body, Listed: msg.Listed}
+		if msg.FullBody != nil {
+			if call.Body, err = msg.FullBody(); err != nil {
+				return &message.Result{Err: backend.AsError(err)}
+			}
+		}
 		if err = rt.Call(ctx, to, KindEntity, call, &res); err == nil {
 			return entityResult(&res)
 		}
