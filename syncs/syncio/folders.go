@@ -84,10 +84,15 @@ func (x *side) prepareFolders(ctx context.Context, path string, model *side, ori
 // takesFolderModes reports whether x's new folders get their modes from model. On FTP, that applies only to backups,
 // because other new files get the server's default mode.
 func (x *side) takesFolderModes(model *side) bool {
-	if x.holdsBackups && x.Scheme.Chmods && model.Scheme.Chmods {
-		return true
+	if !x.supportsModes() || !model.supportsModes() {
+		return false
 	}
-	return x.Scheme.HasModes() && model.Scheme.HasModes()
+	return x.holdsBackups || (x.Scheme.HasModes() && model.Scheme.HasModes())
+}
+
+func (x *side) supportsModes() bool {
+	_, onServer := x.Backend.(backend.ModeSetter)
+	return onServer || x.Local != nil
 }
 
 func (x *side) prepareFolder(ctx context.Context, folder string, model *side, original string, exact bool) error {
