@@ -134,7 +134,7 @@ func (r caller) handle(c *call) (handle string, err error) {
 }
 
 func (r caller) open(name string, flags uint32) (handle string, err error) {
-	return r.handle(r.start(openPacket(name, flags)))
+	return r.handle(r.start(openPacket(name, flags, 0)))
 }
 
 // attributes waits for the response to STAT, LSTAT or FSTAT.

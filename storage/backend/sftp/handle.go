@@ -34,7 +34,7 @@ type handle struct {
 }
 
 func (h *handle) open(r caller) (err error) {
-	h.file, err = r.ownHandle(r.start(openPacket(h.path, openRead)))
+	h.file, err = r.ownHandle(r.start(openPacket(h.path, openRead, 0)))
 	h.isOpen = err == nil
 	return err
 }

@@ -18,7 +18,7 @@ func TestRequestsOfUpload(t *testing.T) {
 		want             string
 	}{
 		"new":      {want: "lstat " + written + " setstat lstat rename"},
-		"replaced": {replace: true, want: "lstat lstat " + written + " lstat setstat setstat posix-rename"},
+		"replaced": {replace: true, want: "lstat open fstat lstat setstat write fsync fstat close lstat lstat setstat setstat posix-rename"},
 		"in place": {inPlace: true, want: "lstat lstat " + written + " setstat"},
 	} {
 		t.Run(name, func(t *testing.T) {

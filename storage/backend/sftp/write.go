@@ -128,6 +128,8 @@ type writer struct {
 
 	// file is the SFTP handle returned by the server.
 	file string
+	// createMode holds the permissions to request when creating the file, or 0 to leave them to the server.
+	createMode fs.FileMode
 	// begun is set once the server may have opened the file.
 	begun bool
 	// syncing and describing are the FSYNC and FSTAT requests that were pipelined with the last write, or nil.
@@ -184,7 +186,7 @@ func (w *writer) run(content io.Reader, closing func()) error {
 func (w *writer) open() error {
 	r := w.user.withTimeout(openTimeout)
 	var replaced *call
-	if w.Offset == 0 && w.replacesByRename() {
+	if w.pipelines && w.Offset == 0 && w.replacesByRename() {
 		replaced = r.start(newPacket(packetLstat, w.destination))
 	}
 	stat, err := w.openFile(r)
@@ -243,7 +245,7 @@ func (w *writer) restrict(r caller, replaced *call) error {
 	switch {
 	case w.upload.Duplicate:
 		limit = w.upload.Mode()
-	case replaced != nil:
+	case w.replacesByRename():
 		old, err := r.lookup(w.destination, replaced)
 		if optional(err) != nil {
 			return err
@@ -257,11 +259,24 @@ func (w *writer) restrict(r caller, replaced *call) error {
 	if err := r.setstat(modePacket(w.name, mode&(limit|modeOwnerAccess)), w.pipelines); err != nil {
 		return err
 	}
-	now, err := r.stat(packetFstat, w.file)
-	if err == nil && fileserver.Exposes(now.perm(), limit) {
+	// Ask as for the replaced file, because servers without permissions may make up other ones for an open handle.
+	now, err := r.stat(packetLstat, w.name)
+	if err != nil || !fileserver.Exposes(now.perm(), limit) {
+		return optional(err)
+	}
+	if w.createMode != 0 {
 		return fileserver.CannotRestrict(limit)
 	}
-	return optional(err)
+
+	// A server that rejects SETSTAT may still accept permissions for a new file, so start over.
+	if err := r.do(newPacket(packetClose, w.file)); optional(err) != nil {
+		return err
+	}
+	if err := r.remove(w.name); optional(err) != nil {
+		return err
+	}
+	w.createMode = limit | 0o600
+	return w.open()
 }
 
 // openFile opens the file. When pipelining, it also returns a pending STAT request for the new file.
@@ -280,7 +295,7 @@ func (w *writer) openFile(r caller) (stat *call, err error) {
 		flags |= openExclusive
 	}
 	w.begun = true
-	opening := r.start(openPacket(w.name, flags))
+	opening := r.start(openPacket(w.name, flags, w.createMode))
 	if w.pipelines && w.Offset == 0 {
 		stat = r.start(newPacket(packetStat, w.name))
 	}
