@@ -26,7 +26,9 @@ func TestReplacedFileKeepsItsMode(t *testing.T) {
 		"read-only":               {old: 0o400, want: 0o400},
 		"private, no CHMOD":       {old: 0o600, want: 0o600, replies: map[string]string{"SITE": "500 unknown"}, code: errcode.Status},
 		"private, CHMOD ignored":  {old: 0o600, want: 0o600, replies: map[string]string{"SITE": "200 ok"}, code: errcode.Status},
-		"private, no overwriting": {old: 0o600, want: 0o600, noOverwrite: true, code: errcode.Status},
+		"private, no overwriting": {old: 0o600, want: 0o600, noOverwrite: true},
+		"private, no appending":   {old: 0o600, want: 0o600, replies: map[string]string{"APPE": "451 not permitted"}},
+		"private, only new files": {old: 0o600, want: 0o600, noOverwrite: true, replies: map[string]string{"APPE": "550 no"}, code: errcode.Status},
 
 		"public":               {old: 0o644, want: 0o644},
 		"executable":           {old: 0o755, want: 0o755},
@@ -40,12 +42,12 @@ func TestReplacedFileKeepsItsMode(t *testing.T) {
 			s := newSite(t)
 			s.content = s.content[:10]
 			s.Modes = !c.privateDefault
-			// whileSent is the temporary file's mode at the last STOR, or 0 if that command created it.
+			// whileSent is the temporary file's mode at the last STOR or APPE, or 0 if that command created it.
 			var whileSent atomic.Uint32
 			s.Refuse = func(command, argument string) string {
 				faulttest.Hit(t)
-				if info, err := os.Stat(s.file(argument)); command == "STOR" && err == nil {
-					if c.noOverwrite {
+				if info, err := os.Stat(s.file(argument)); (command == "STOR" || command == "APPE") && err == nil {
+					if c.noOverwrite && command == "STOR" {
 						return "550 overwrite permission denied"
 					}
 					whileSent.Store(uint32(info.Mode()))

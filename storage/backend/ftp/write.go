@@ -39,13 +39,13 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 			return c.writePrivate(name, limit, opts)
 		}
 	}
-	return c.writeUpTo(name, c.upload.Size, opts)
+	return c.newWriter(name, opts).run(opts.Content)
 }
 
 // writePrivate writes a file that must be no more readable than limit. STOR takes no permissions, so it first stores an
-// empty file and restricts it. Servers keep a file's mode when they overwrite it.
+// empty file and restricts it.
 func (c *uploadConn) writePrivate(name string, limit fs.FileMode, opts fileserver.WriteOptions) (fileserver.Written, error) {
-	empty, err := c.writeUpTo(name, 0, fileserver.WriteOptions{Content: strings.NewReader("")})
+	empty, err := (&writer{uploadConn: c, name: name}).run(strings.NewReader(""))
 	if err != nil {
 		return empty, err
 	}
@@ -60,28 +60,33 @@ func (c *uploadConn) writePrivate(name string, limit fs.FileMode, opts fileserve
 	if fileserver.Exposes(after, limit) {
 		return empty, fileserver.CannotRestrict(limit)
 	}
-	written, err := c.writeUpTo(name, c.upload.Size, opts)
-	if _, refused := errors.AsType[*fileserver.Refusal](err); !refused {
-		return written, err
+	w := c.newWriter(name, opts)
+	if privateByDefault := before != 0 && !fileserver.Exposes(before, limit); privateByDefault && c.Remove(name) == nil {
+		return w.run(opts.Content)
 	}
-	// The server does not overwrite files. A new file is good enough if its default mode is private.
-	if fileserver.Exposes(before, limit) || c.Remove(name) != nil {
+	// APPE keeps the file, whereas STOR makes some servers create another one with the default mode.
+	w.appends = after != before
+	written, err := w.run(opts.Content)
+	if _, refused := errors.AsType[*fileserver.Refusal](err); refused {
 		return empty, fileserver.CannotRestrict(limit)
 	}
-	return c.writeUpTo(name, c.upload.Size, opts)
+	return written, err
 }
 
-// writeUpTo writes the content from opts.Offset to size.
-func (c *uploadConn) writeUpTo(name string, size int64, opts fileserver.WriteOptions) (fileserver.Written, error) {
-	w := &writer{uploadConn: c, name: name, from: opts.Offset, size: size, progress: opts.Progress}
-	err := w.write(opts.Content)
-	if w.begun && !c.upload.Outgoing.InPlace && codeOf(err) == codeFileBusy {
+func (c *uploadConn) newWriter(name string, opts fileserver.WriteOptions) *writer {
+	return &writer{uploadConn: c, name: name, from: opts.Offset, size: c.upload.Size, progress: opts.Progress}
+}
+
+// run writes the file and releases the connection.
+func (w *writer) run(content io.Reader) (fileserver.Written, error) {
+	err := w.write(content)
+	if w.begun && !w.upload.Outgoing.InPlace && codeOf(err) == codeFileBusy {
 		err = w.afterLateRefusal(err)
 	}
 	// The control connection was idle during the transfer, so the server may be about to close it. Return it to the
 	// pool, where it is checked before its next use.
-	c.release()
-	return fileserver.Written{Begun: w.begun, Appended: w.appends}, err
+	w.release()
+	return fileserver.Written{Begun: w.begun, Appended: w.appends && w.from > 0}, err
 }
 
 // writer writes one file.
@@ -94,14 +99,14 @@ type writer struct {
 	sent atomic.Int64
 	// size is the size of the complete file.
 	size int64
-	// appends is true if the file is resumed with APPE instead of REST and STOR.
+	// appends is true if the content is sent with APPE instead of REST and STOR.
 	appends bool
 	// begun is set once the server has accepted the command that writes the file.
 	begun bool
 }
 
 // write uploads content, opening the source if content is nil. If the server rejects the file, write retries once: with
-// APPE for a resumed file, or after creating the parent folders for a new one.
+// the other of STOR and APPE for an existing file, or after creating the parent folders for a new one.
 func (w *writer) write(content io.Reader) error {
 	if content == nil {
 		opened, err := w.upload.Open(w.ctx, w.from, w.size-w.from)
@@ -117,6 +122,9 @@ func (w *writer) write(content io.Reader) error {
 	switch {
 	case !refused:
 		return err
+	case w.appends:
+		w.appends = false
+		refused, err = w.store(content)
 	case w.from > 0:
 		w.appends = true
 		refused, err = w.store(content)
