@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -181,6 +182,9 @@ func (t *transferActor) upload() upload.Upload {
 	if spec.Source.Scheme().IsLocal() && !u.Outgoing.Spooled {
 		source := spec.Source.Place
 		name := spec.Outgoing.Name
+		if name == "" && !utf8.ValidString(source.Path()) { // such a name is part of the URL
+			name = spec.Destination.Place.Path()
+		}
 		u.FolderModes = func() []fs.FileMode { return upload.LocalFolderModes(source.Path(), name) }
 	}
 	pin := &u.Outgoing.SourcePin
