@@ -11,7 +11,7 @@ import (
 
 // secretFlag matches the name of a flag whose value can be a credential, including the = that joins them. A short flag
 // may follow others, as in -qu. The path of a webhook or resolver is often a secret too.
-var secretFlag = lazyregexp.New(`^--([a-z0-9]+-)?(header|cookie|data-raw|data-binary|form|user|proxy|resolver|webhook)(=|$)|^-[A-Za-z]*?[HFbux]`)
+var secretFlag = lazyregexp.New(`^--([a-z0-9]+-)?(header|cookie|data-raw|data-binary|form|user|pass|proxy|resolver|webhook)(=|$)|^-[A-Za-z]*?[HFbux]`)
 
 // secretInURL matches a URL with a password or a query, even if it has no scheme.
 var secretInURL = lazyregexp.New(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
