@@ -343,3 +343,23 @@ func TestOnlyHintsGetTheTargetFlags(t *testing.T) {
 		}
 	}
 }
+
+func TestHintsRepeatTheCredentialFlags(t *testing.T) {
+	root := t.TempDir()
+	token := root + "/token"
+	mustWrite(t, token, strings.Repeat("sesame", 8))
+	flags := " --server " + serveHere(t, root) + " --api-token-file " + token
+	godwit := func(line string) string {
+		var out lockedBuffer
+		run(t.Context(), strings.Fields(line+flags), http.NoBody, &out, &out)
+		return out.String()
+	}
+	writeFiles(t, root, map[string]string{"in/f": "1"})
+	godwit("sync create a " + root + "/in " + root + "/out --delete --exclude x")
+	if out := godwit("sync set a --exclude y"); !strings.Contains(out, "--unset exclude --exclude y"+flags+"\n") {
+		t.Errorf("the suggested command lacks%s:\n%s", flags, out)
+	}
+	if out := godwit("sync set a --unknown"); strings.Contains(out, "--server") {
+		t.Errorf("help needs no server:\n%s", out)
+	}
+}

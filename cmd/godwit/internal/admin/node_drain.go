@@ -69,7 +69,7 @@ func (d *drainCommand) run(ctx context.Context, s *session.Session, name string)
 	drained, begun, err := followDrain(ctx, s, name, progress)
 	if err != nil {
 		if begun {
-			d.printNextSteps(s, name, err)
+			d.printNextSteps(name, err)
 		}
 		return err
 	}
@@ -129,12 +129,10 @@ func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) 
 }
 
 // printNextSteps tells the user how to wait for or cancel the drain after the command was interrupted.
-func (d *drainCommand) printNextSteps(s *session.Session, name string, err error) {
+func (d *drainCommand) printNextSteps(name string, err error) {
 	if !cli.StoppedWaiting(err) || d.quiet.Quiet || d.a.Format == cli.JSON {
 		return
 	}
-	command := func(verb string) string {
-		return cli.QuoteAll([]string{"godwit", "node", verb, name, "--server", strings.Join(s.Servers, ",")})
-	}
-	fmt.Fprintf(d.a.Stderr, "The drain is still in progress. To wait for it: %s\n  To cancel it: %s\n", command("drain"), command("uncordon"))
+	fmt.Fprintf(d.a.Stderr, "The drain is still in progress. To wait for it: %s\n  To cancel it: %s\n",
+		d.a.CommandLine("node", "drain", name), d.a.CommandLine("node", "uncordon", name))
 }

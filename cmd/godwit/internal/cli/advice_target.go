@@ -55,12 +55,13 @@ func (a *App) completeHint(hint string) string {
 	})
 }
 
-// TargetNote returns a sentence with the flags that the command suggested in message lacks, or "" if it lacks none.
+// TargetNote returns a sentence with the flags that a command in message lacks, or "" if it lacks none. The sentence does
+// not refer to that command, which may be part of a name.
 func (a *App) TargetNote(message string) string {
 	_, hint := errcode.CutAdvice(errcode.WithoutNames(message, a.Args...))
 	for _, parts := range advisedCommand().FindAllStringSubmatch(hint, -1) {
 		if flags := a.missingTargetFlags(parts[2]); flags != "" {
-			return "Run the suggested command with " + flags
+			return "To reach the same jobs, other commands also need " + flags
 		}
 	}
 	return ""
@@ -69,7 +70,7 @@ func (a *App) TargetNote(message string) string {
 // missingTargetFlags returns the quoted flags that a subcommand needs to reach the target of this command.
 func (a *App) missingTargetFlags(subcommand string) string {
 	words := strings.Fields(subcommand)
-	if a.RootFor == nil || slices.Contains(words, "--help") {
+	if a.RootFor == nil || strings.Contains(subcommand, " --help") {
 		return ""
 	}
 	advised, _, err := a.RootFor(words).Find(words[:2])
@@ -85,6 +86,11 @@ func (a *App) givenTargetFlags(advised *cobra.Command, words []string) (flags []
 	args := a.flagArguments() // parsing may have failed
 	for i, arg := range args {
 		typed, value, joined := strings.Cut(arg, "=")
+		if rest, found := strings.CutPrefix(typed, "-n"); found && rest != "" { // as in -nml
+			typed = "-n"
+			value = rest
+			joined = true
+		}
 		if !joined && i+1 < len(args) {
 			value = args[i+1]
 		}

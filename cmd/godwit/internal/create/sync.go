@@ -125,7 +125,7 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 		c.warnOfDropped(ctx, s, old)
 		c.printSecret(m)
 		if c.local() && a.Format == cli.Table {
-			fmt.Fprintf(a.Stderr, "To start a run: %s\n", submit.SyncCommandLine(&c.Target, "run", m.GetName()))
+			fmt.Fprintf(a.Stderr, "To start a run: %s\n", c.App.CommandLine("sync", "run", m.GetName()))
 		}
 		return progress.PrintSync(a, m)
 	})
@@ -170,7 +170,7 @@ func (c *command) runFailed(ctx context.Context, s *session.Session, name string
 	}
 	m, err := s.RunSyncFailed(ctx, name, c.sync.GetDryRun())
 	if n := int(last.GetPendingDeletions()); err == nil && n > 0 {
-		c.App.Warn("a full run is required to delete the " + cli.Counted(n, "file", "files") + " left by the last run: " + submit.SyncCommandLine(&c.Target, "run", name))
+		c.App.Warn("a full run is required to delete the " + cli.Counted(n, "file", "files") + " left by the last run: " + c.App.CommandLine("sync", "run", name))
 	}
 	return m, err
 }
@@ -224,7 +224,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
 		if m.GetPaused() && !c.sync.GetDryRun() {
 			// The sync stays paused, and the paths are queued until it is resumed. Programs use --files-from to report
 			// new files, and such a report should neither resume the sync nor be lost.
-			c.App.Warn("sync is paused: the files are queued until you run " + submit.SyncCommandLine(&c.Target, "resume", name))
+			c.App.Warn("sync is paused: the files are queued until you run " + c.App.CommandLine("sync", "resume", name))
 		}
 		return s.RunSyncFiles(ctx, name, paths, c.sync.GetDryRun())
 	})

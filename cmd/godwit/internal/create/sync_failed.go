@@ -6,7 +6,6 @@ import (
 
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
-	"godwit/cmd/godwit/internal/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -26,7 +25,7 @@ func (c *command) checkEarlierFailures(ctx context.Context, s *session.Session, 
 				return &cli.Error{
 					Code:    string(errcode.State),
 					Message: fmt.Sprintf("%q failed in run %d, and no full run has retried it", entry.GetPath(), run.GetRun()),
-					Advice:  "To start a full run: " + submit.SyncCommandLine(&c.Target, "run", m.GetName()),
+					Advice:  "To start a full run: " + c.App.CommandLine("sync", "run", m.GetName()),
 				}
 			}
 			handled[entry.GetPath()] = true

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"godwit/cmd/godwit/internal/cli"
-	"godwit/cmd/godwit/internal/submit"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -40,7 +39,7 @@ func (c *syncCommand) checkExclusions(old *pb.Sync, patterns []string) error {
 		return nil
 	}
 	line := func(flags ...string) string {
-		return submit.SyncCommandLine(&c.Target, slices.Concat([]string{"set", old.GetName()}, flags, excludeFlags(patterns))...)
+		return c.App.CommandLine(slices.Concat([]string{"sync", "set", old.GetName()}, flags, excludeFlags(patterns))...)
 	}
 	return &cli.Error{
 		Code:    cli.CodeUsage,

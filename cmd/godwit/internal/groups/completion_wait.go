@@ -178,7 +178,7 @@ func (c *completionWaitCommand) printNextSteps(s *session.Session, id string, er
 	if s.Embedded() || !cli.StoppedWaiting(err) || c.quiet.Quiet || c.a.Format == cli.JSON {
 		return
 	}
-	again := cli.QuoteAll(append([]string{"godwit", "completion", "wait", id}, c.target.Flags()...))
+	again := c.a.CommandLine("completion", "wait", id)
 	fmt.Fprintf(c.a.Stderr, "The group is still in progress. To wait for it: %s\n", again)
 }
 

@@ -143,7 +143,7 @@ func (b *backgroundWork) resume(ctx context.Context) background.ResumeResult {
 		b.app.Warn("failed to resume some background jobs: " + err.Error())
 	}
 	if len(resumed.Tickets) > 0 {
-		b.note("Resuming interrupted jobs in the background. To check progress: " + b.statusCommand())
+		b.note("Resuming interrupted jobs in the background. To check progress: " + b.app.CommandLine("status"))
 	}
 	return resumed
 }
@@ -159,13 +159,6 @@ func (b *backgroundWork) note(line string) {
 	if !b.quiet {
 		fmt.Fprintln(b.app.Stderr, line)
 	}
-}
-
-func (b *backgroundWork) statusCommand() string {
-	if b.app.Given("data-dir") {
-		return cli.QuoteAll([]string{"godwit", "status", "--data-dir", b.folder.DataDir})
-	}
-	return "godwit status"
 }
 
 // Keep marks a transfer to be continued in the background if the command was run with --detach and without --server.
@@ -216,7 +209,7 @@ func (s *Session) commit(ctx context.Context, failed error) error {
 	if !b.unfinished {
 		return nil
 	}
-	b.note("Continuing in the background. To check progress: " + b.statusCommand())
+	b.note("Continuing in the background. To check progress: " + b.app.CommandLine("status"))
 	b.folder.WarnOfLogout(ctx, b.app.Warn)
 	if names := b.work.Needs.Variables; len(names) > 0 {
 		b.note("godwit does not store " + strings.Join(names, ", ") +

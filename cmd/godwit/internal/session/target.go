@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -85,19 +84,6 @@ func (t *Target) checkNamespace(a *cli.App) error {
 		}
 	case t.namespace != variable:
 		return cli.Usagef("-n is short for --namespace, which requires --server; add --server, or omit -n")
-	}
-	return nil
-}
-
-// Flags returns the flags that a suggested command needs to reach the same server or data folder.
-func (t *Target) Flags() []string {
-	switch {
-	case len(t.Servers) > 0 && t.namespace != "":
-		return []string{"--server", strings.Join(t.Servers, ","), "-n", t.namespace}
-	case len(t.Servers) > 0:
-		return []string{"--server", strings.Join(t.Servers, ",")}
-	case t.DataDir != "":
-		return []string{"--data-dir", t.DataDir}
 	}
 	return nil
 }

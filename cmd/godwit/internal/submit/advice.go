@@ -32,7 +32,7 @@ func (r *Runner) explain(t *pb.Transfer, err error) error {
 	advice := r.adviceFor(t, refusal)
 	if t.GetStatus() == pb.Transfer_FAILED && t.GetUpload().GetSpooled() && !strings.HasSuffix(t.GetSource().GetUrl(), request.PipeSuffix) {
 		advice = cmp.Or(advice, errcode.Code(refusal.Code).AdviceFor(refusal.Message))
-		advice = strings.TrimSpace(advice + "\n  The input is kept in the data folder. To delete it: " + cli.QuoteAll(r.command("rm", t.GetId())))
+		advice = strings.TrimSpace(advice + "\n  The input is kept in the data folder. To delete it: " + r.command("rm", t.GetId()))
 	}
 	if advice != "" {
 		err = cli.WithAdvice(err, advice)
@@ -249,8 +249,8 @@ func unsafeToInterrupt(t *pb.Transfer) bool {
 // retryCommand returns the command to suggest for retrying a transfer.
 func (r *Runner) retryCommand(id string) string {
 	if len(r.Target.Servers) > 0 {
-		return cli.QuoteAll(r.command("retry", id))
+		return r.command("retry", id)
 	}
 	// Without a server, "transfer retry" would exit before the transfer finishes.
-	return cli.QuoteAll(r.command("rm", id)) + ", then run this command again"
+	return r.command("rm", id) + ", then run this command again"
 }

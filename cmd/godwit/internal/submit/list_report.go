@@ -99,7 +99,7 @@ func (r *Runner) printHowToContinue(s *session.Session, all []*outcome, cause er
 	}
 	kept := s.InBackground().Transfers
 	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !kept[id] }) {
-		r.note("The transfers continue in the background. To check progress: " + cli.QuoteAll(append([]string{"godwit", "status"}, r.Target.Flags()...)))
+		r.note("The transfers continue in the background. To check progress: " + r.App.CommandLine("status"))
 		return
 	}
 	var known []*pb.Transfer

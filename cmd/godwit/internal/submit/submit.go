@@ -246,14 +246,16 @@ func (r *Runner) printWarnings(name string, t *pb.Transfer) {
 // printAnswerHint prints the command for viewing the server's response to an upload.
 func (r *Runner) printAnswerHint(w io.Writer, t *pb.Transfer) {
 	if n := t.GetResponse().GetBodyBytes(); n > 0 && t.GetDirection() == pb.Transfer_UPLOAD {
-		fmt.Fprintf(w, "To view the response (%s): %s\n", cli.HumanBytes(n), cli.QuoteAll(r.command("cat", t.GetId())))
+		fmt.Fprintf(w, "To view the response (%s): %s\n", cli.HumanBytes(n), r.command("cat", t.GetId()))
 	}
 }
 
-// command returns the arguments of a "godwit transfer" command that targets the current server or data folder.
-func (r *Runner) command(verb, id string) []string {
-	words := append([]string{"godwit", "transfer", verb, id}, r.Target.Flags()...)
-	return slices.DeleteFunc(words, func(word string) bool { return word == "" })
+// command formats a "godwit transfer" command. id is "" for all transfers.
+func (r *Runner) command(verb, id string) string {
+	if id == "" {
+		return r.App.CommandLine("transfer", verb)
+	}
+	return r.App.CommandLine("transfer", verb, id)
 }
 
 // printID prints the ID of a transfer that the command does not wait for.
@@ -295,22 +297,22 @@ func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, l
 	kept := s.InBackground().Transfers
 	switch {
 	case kept[t.GetId()]:
-		fmt.Fprintf(r.App.Stderr, "The transfer continues in the background. To stop it: %s\n", cli.QuoteAll(r.command("pause", t.GetId())))
+		fmt.Fprintf(r.App.Stderr, "The transfer continues in the background. To stop it: %s\n", r.command("pause", t.GetId()))
 	case s.Embedded() && unsafeToInterrupt(t):
 		fmt.Fprintln(r.App.Stderr, "The request was interrupted and will not be retried. Check whether the server processed it.")
 	case !s.Embedded() && t != nil && t.GetStatus() == pb.Transfer_STATUS_UNSPECIFIED: // t is still the request
 		fmt.Fprintf(r.App.Stderr, "The server may not have received the transfer. To continue: %s\n", cli.SameCommand(r.App.Args))
 	case !s.Embedded():
-		fmt.Fprintf(r.App.Stderr, "The transfer is still running. To watch it: %s\n", cli.QuoteAll(r.command("watch", t.GetId())))
+		fmt.Fprintf(r.App.Stderr, "The transfer is still running. To watch it: %s\n", r.command("watch", t.GetId()))
 	case r.FromStdin && t.GetId() == "":
 	case r.FromStdin:
-		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, cli.QuoteAll(r.command("resume", t.GetId())))
+		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, r.command("resume", t.GetId()))
 	case r.PipedList:
 		fmt.Fprintf(r.App.Stderr, "%s, pipe the same list to: %s\n", next, cli.SameCommand(r.App.Args))
 	default:
 		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, cli.SameCommand(r.App.Args))
 	}
 	if s.Embedded() && t.GetId() != "" && !kept[t.GetId()] {
-		fmt.Fprintf(r.App.Stderr, "To cancel and delete the partial data: %s\n", cli.QuoteAll(r.command("cancel", t.GetId())))
+		fmt.Fprintf(r.App.Stderr, "To cancel and delete the partial data: %s\n", r.command("cancel", t.GetId()))
 	}
 }

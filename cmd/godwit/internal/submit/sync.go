@@ -181,7 +181,7 @@ func SyncCommand(r *Runner, cmd *cobra.Command, executes bool, start func(*sessi
 					r.note("godwit: " + err.Error())
 					return nil
 				case client.CodeOf(err) == string(errcode.State):
-					return cli.WithAdvice(err, "To see the status: "+SyncCommandLine(&r.Target, "explain", args[0]))
+					return cli.WithAdvice(err, "To see the status: "+r.App.CommandLine("sync", "explain", args[0]))
 				case err != nil:
 					return err
 				case cmd.Name() == "resume" && !client.SyncActive(m): // only the schedule was paused
@@ -461,11 +461,8 @@ func (f syncFollower) resumeCommand(name string) string {
 	return f.command("resume", name)
 }
 
-func (f syncFollower) command(words ...string) string { return SyncCommandLine(&f.Target, words...) }
-
-// SyncCommandLine returns a "godwit sync" command line that targets the same server or data folder as t.
-func SyncCommandLine(t *session.Target, words ...string) string {
-	return cli.QuoteAll(slices.Concat([]string{"godwit", "sync"}, words, t.Flags()))
+func (f syncFollower) command(words ...string) string {
+	return f.App.CommandLine(append([]string{"sync"}, words...)...)
 }
 
 // outcome returns the error for a run, or nil if it completed.
@@ -478,7 +475,7 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 		if f.executes && f.session.Embedded() && !f.session.InBackground().Syncs[name] {
 			return LeftWaiting(m.GetAttention(), f.command("resume", name, "--detach"))
 		}
-		return stillWaiting(m.GetAttention(), append([]string{"sync", "cancel", name}, f.Target.Flags()...)...)
+		return stillWaiting(m.GetAttention(), "sync", "cancel", name)
 	case pb.Sync_IDLE:
 		return &cli.Error{
 			Code:    string(errcode.State),

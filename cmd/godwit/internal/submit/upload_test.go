@@ -7,6 +7,7 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/apitest"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -44,11 +45,11 @@ func TestInterruptsUnrepeatable(t *testing.T) {
 
 func TestPrintAnswerHint(t *testing.T) {
 	var b strings.Builder
-	r := &Runner{Target: session.Target{DataDir: "/my data"}}
+	r := &Runner{App: &cli.App{}}
 	r.printAnswerHint(&b, &pb.Transfer{Id: "x", Direction: pb.Transfer_UPLOAD, Response: &pb.Response{BodyBytes: 70 << 10}})
-	if b.String() != "To view the response (70.0 KiB): godwit transfer cat x --data-dir '/my data'\n" {
+	if b.String() != "To view the response (70.0 KiB): godwit transfer cat x\n" {
 		t.Errorf("printAnswerHint printed %q, want %q",
-			b.String(), "To view the response (70.0 KiB): godwit transfer cat x --data-dir '/my data'\n")
+			b.String(), "To view the response (70.0 KiB): godwit transfer cat x\n")
 	}
 }
 

@@ -94,9 +94,9 @@ func (r *Runner) giveUp(s *session.Session, t *pb.Transfer, err error) error {
 	case !s.Embedded() || s.InBackground().Transfers[t.GetId()]:
 		next = "The transfer keeps trying without this command."
 	case t.GetUpload().GetSpooled():
-		next = "The input is kept. To resume: " + cli.QuoteAll(r.command("resume", t.GetId()))
+		next = "The input is kept. To resume: " + r.command("resume", t.GetId())
 	}
-	cancel := cli.QuoteAll(r.command("cancel", t.GetId()))
+	cancel := r.command("cancel", t.GetId())
 	cause := cli.Describe(err)
 	return &cli.Error{
 		Code:    cause.GetCode(),
