@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncid"
 )
@@ -33,8 +34,11 @@ func (m *machine) forgetSize() {
 }
 
 // announcedSize returns the size that the source reported, or a negative number. A file server may report more than it
-// sends.
+// sends. The size of a compressed response says nothing about the file's.
 func (ev *Opened) announcedSize() int64 {
+	if ev.Validator.Encoding != "" {
+		return content.UnknownSize
+	}
 	if ev.ReportedSize > 0 {
 		return max(ev.ReportedSize, ev.Size)
 	}

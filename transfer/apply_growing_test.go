@@ -3,6 +3,7 @@ package transfer
 import (
 	"testing"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
 	"godwit/transfer/place"
@@ -20,6 +21,7 @@ func TestGrowingSourceMustNotShrink(t *testing.T) {
 		"unchanged":             {first: Opened{Size: 100}, second: Opened{Size: 100}},
 		"grown":                 {first: Opened{Size: 100}, second: Opened{Size: 101}},
 		"size always too large": {first: Opened{Size: 90, ReportedSize: 100}, second: Opened{Size: 90, ReportedSize: 100}},
+		"no longer compressed":  {first: Opened{Size: 100, Validator: content.Validator{Encoding: "gzip"}}, second: Opened{Size: 90}},
 		"without the option":    {first: Opened{Size: 100}, second: Opened{Size: 99}, strict: true},
 	} {
 		for _, direction := range []request.Direction{request.Download, request.Upload} {
@@ -62,6 +64,19 @@ func TestGrowingSourceWithoutSizeMustNotShrink(t *testing.T) {
 		m.finish()
 		if m.Phase == PhaseFailed != fails {
 			t.Errorf("after %d of 100 bytes, transfer is %s with %v", size, m.Phase, m.Err)
+		}
+	}
+}
+
+func TestRepeatedCommandAcceptsRotatedLog(t *testing.T) {
+	for phase, fails := range map[Phase]bool{PhasePaused: false, PhaseQueued: true, PhaseRunning: true} {
+		m := machine{State: &State{
+			Phase: phase,
+			Spec:  request.Spec{Direction: request.Download, Source: place.EndAt("http://h/log"), IgnoreSize: true, ListedSize: 100},
+		}}
+		m.onRepeated()
+		if err := m.checkNotShrunk(5); (err != nil) != fails {
+			t.Errorf("after repeating a %s transfer, got %v", phase, err)
 		}
 	}
 }

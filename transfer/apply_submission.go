@@ -32,6 +32,9 @@ func (s *State) MayBeDelayed() bool {
 // since the transfer may still be waiting. It saves the state only if the submission time matters, because one command
 // may resubmit a million transfers.
 func (m *machine) onRepeated() {
+	if m.Phase == PhasePaused { // a log may have been rotated since the earlier command was interrupted
+		m.forgetSize()
+	}
 	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
 	if mayDestroy && !m.Phase.Terminal() && (m.Delayed || m.Spec.RetryFor > 0) {
 		m.SubmittedAt = m.c.Now

@@ -81,8 +81,7 @@ func (e *Expected) previous(ctx context.Context) (webpage.Previous, error) {
 }
 
 // checkSize rejects a web server response that has the listed time or ETag but a different size. A file that merely
-// changed after it was listed has a different time or ETag, and is accepted,
-// unless it may only grow and is smaller.
+// changed after it was listed has a different time or ETag, and is accepted, unless it may only grow and is smaller.
 func (e *Expected) checkSize(f *File) error {
 	listed := e.Version
 	got := &f.Version
