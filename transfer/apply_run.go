@@ -478,6 +478,8 @@ func (m *machine) onPartsFound(ev PartsFound) {
 		m.Gen.Validator.Revision = "" // unpin the commit: it stays readable, but the URL may point to a newer one
 	}
 	switch {
+	case m.DependsOnOverlap() && m.Overlap() == 0:
+		m.onChanged(nil)
 	case !found.Complete(m.Gen.Plan):
 		m.open()
 	case m.Spec.IfExists == request.IfExistsOverwrite && !m.Spec.HasChecksum(): // no other request would notice a new version

@@ -37,7 +37,7 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	}
 	garbage := m.Garbage[before:]
 	if !m.uploads() && ev.changesRequest() {
-		m.takeOverFrom(&old)
+		m.takeOverFrom(&old, compareSources(&old, &m.Spec))
 	}
 	setIfGiven(&m.Spec.Priority, ev.Priority)
 	setIfGiven(&m.Spec.Cost, ev.Cost)
@@ -70,8 +70,12 @@ func (m *machine) onRenew(ev Renew) {
 	if m.active() || (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging {
 		return
 	}
+	old := m.Spec
 	m.Spec.Source = ev.Source
 	m.Spec.Destination = ev.Destination
+	if !m.uploads() {
+		m.takeOverFrom(&old, CompareRequests(&old, &m.Spec))
+	}
 	m.persist()
 	if m.Phase == PhaseQueued {
 		m.tryAtOnce()
@@ -229,7 +233,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	if spec.Size != old.Size || !slices.Equal(spec.Checksums(), old.Checksums()) {
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
 	}
-	m.takeOverFrom(&old)
+	m.takeOverFrom(&old, CompareRequests(&old, &spec))
 	if !m.sameBeginning(&old, &spec) || (m.Gen.ServerSide && !m.allowsServerSide()) {
 		m.forgetDelivery()
 		m.dropGeneration()

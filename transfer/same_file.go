@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"bytes"
+	"slices"
 
 	"godwit/transfer/content"
 	"godwit/transfer/place"
@@ -14,9 +15,27 @@ import (
 // maxOverlap is the number of stored bytes that are compared with a new source.
 const maxOverlap = 16 << 10
 
-// CompareRequests reports whether two downloads request the same file. Validators of their responses are comparable
-// only if they do.
+// CompareRequests reports whether a later download b requests the same file as a. Validators of their responses are
+// comparable only if it does.
+//
+// The user of a pipe chose no destination, so nothing suggests that b continues a. Even another token may then select
+// another file.
 func CompareRequests(a, b *request.Spec) place.Match {
+	if isPiped(b) && !sameURLAndHeaders(a, b) {
+		return place.OtherFile
+	}
+	return compareSources(a, b)
+}
+
+// isPiped reports whether a download goes to standard output. Its reader gets the bytes before a checksum is verified.
+func isPiped(spec *request.Spec) bool { return spec.WindowSize > 0 }
+
+func sameURLAndHeaders(a, b *request.Spec) bool {
+	return a.Source.Place == b.Source.Place && slices.Equal(a.Source.Headers, b.Source.Headers)
+}
+
+// compareSources is like [CompareRequests], for a request that is meant to continue the same download.
+func compareSources(a, b *request.Spec) place.Match {
 	if !SameRequest(a, b) || place.OtherUser(a.Source.UserKey(), b.Source.UserKey()) {
 		return place.OtherFile
 	}
@@ -40,18 +59,20 @@ func SameRequest(a, b *request.Spec) bool {
 }
 
 // takeOverFrom keeps the data that was stored for the spec old if the current spec may use it, and otherwise starts
-// over.
-func (m *machine) takeOverFrom(old *request.Spec) {
+// over. match is the result of comparing the two.
+func (m *machine) takeOverFrom(old *request.Spec, match place.Match) {
 	spec := &m.Spec
-	match := CompareRequests(old, spec)
-	isPiped := spec.WindowSize > 0 // its reader gets the bytes before they are checked
 	lostChecksum := m.Gen.Mixed && old.HasChecksum() && !spec.HasChecksum()
 	switch {
 	case match == place.SameFile && !lostChecksum:
-	case spec.HasChecksum() && SameRequest(old, spec) && !isPiped:
-		m.Gen.Mixed = m.Gen.Ledger.Bytes() > 0 // start over on a mismatch
-	case match == place.SimilarFile && m.overlap() > 0 && !lostChecksum && !isPiped:
+		if m.Traits.ReadBack && !sameURLAndHeaders(old, spec) { // a token or cookie may select the file after all
+			m.sourcesReplaced()
+		}
+	case spec.HasChecksum() && SameRequest(old, spec) && !isPiped(spec):
+		m.Gen.Mixed = m.hasPlan() // start over on a mismatch
+	case match == place.SimilarFile && m.Traits.ReadBack && !lostChecksum:
 		m.sourcesReplaced()
+		m.Gen.Mixed = m.hasPlan()
 	default:
 		m.forgetSize()
 		m.Response = content.Response{} // or checkPage would expect the old content type
@@ -61,19 +82,19 @@ func (m *machine) takeOverFrom(old *request.Spec) {
 }
 
 // Overlap returns how many bytes before the first missing one must be requested again and compared with the stored
-// ones, because the source was replaced and no checksum will show whether it has the same file.
+// ones. They never include the first byte, because a request for it is not conditional.
 func (s *State) Overlap() int64 {
-	if s.Gen.Source != sourceReplaced || s.Spec.HasChecksum() {
+	if !s.comparesOverlap() {
 		return 0
 	}
-	return s.overlap()
+	return min(max(s.wantOffset()-s.Gen.Discarded, 0)/2, maxOverlap)
 }
 
-// overlap returns the number of stored bytes that can be compared with a source. They never include the first byte,
-// because a request for it is not conditional.
-func (s *State) overlap() int64 {
-	if !s.Traits.ReadBack || s.Gen.Discarded > 0 {
-		return 0
-	}
-	return min(s.wantOffset()/2, maxOverlap)
+// comparesOverlap reports whether the source was replaced, no checksum will show whether it has the same file, and the
+// stored bytes can be read.
+func (s *State) comparesOverlap() bool {
+	return s.Gen.Source == sourceReplaced && !s.Spec.HasChecksum() && s.Traits.ReadBack
 }
+
+// DependsOnOverlap reports whether only the overlap can show that a new source has the stored file.
+func (s *State) DependsOnOverlap() bool { return s.comparesOverlap() && s.Gen.Mixed }

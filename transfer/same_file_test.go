@@ -3,6 +3,7 @@ package transfer
 import (
 	"testing"
 
+	"godwit/transfer/parts"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -31,6 +32,8 @@ func TestCompareRequestsByURL(t *testing.T) {
 			{"http://h/3f9a1c7e5b2d4f60/f", "http://h/8d2e6b0a4c1f7e93/f"},
 			{"http://h/download?token=a", "http://h/download?token=b"},
 			{"http://h/get.php?md5=a", "http://h/get.php?md5=b"},
+			{"http://h/get.aspx?id=1&tempauth=a", "http://h/get.aspx?id=1&tempauth=b"},
+			{"http://h/f.zip?private_token=a", "http://h/f.zip?private_token=b"},
 			{"http://h/f.csv?timestamp=1&token=a", "http://h/f.csv?timestamp=2&token=a"},
 		},
 		place.OtherFile: {
@@ -41,6 +44,7 @@ func TestCompareRequestsByURL(t *testing.T) {
 			{"http://h/f?snapshot=1&sig=a", "http://h/f?snapshot=2&sig=b"},
 			{"http://h/export?timestamp=1", "http://h/export?timestamp=2"},
 			{"http://h/get?key=a", "http://h/get?key=b"},
+			{"http://h/get?author=a", "http://h/get?author=b"},
 			{"http://h/get?part=1", "http://mirror/get?part=2"},
 			{"http://h/f.001", "http://h/f.002"},
 			{"http://h/2025/f", "http://h/2026/f"},
@@ -68,6 +72,16 @@ func TestChangedRequestKeepsOnlyItsOwnData(t *testing.T) {
 	header := func(name, value string) func(*State) Event {
 		return func(*State) Event { return Update{SetHeaders: []place.Header{{Name: name, Value: value}}} }
 	}
+	repeated := func(url string) func(*State) Event {
+		return func(s *State) Event {
+			spec := s.Spec
+			spec.Source = place.EndAt(url)
+			return Replace{Spec: spec}
+		}
+	}
+	renew := func(url string) func(*State) Event {
+		return func(s *State) Event { return Renew{Source: place.EndAt(url), Destination: s.Spec.Destination} }
+	}
 	const renewed, mirror, otherPart = "http://a/f.iso?sig=new", "http://b/f.iso", "http://a/f.iso?part=2"
 	withChecksum := func(s *State) { s.Spec.SHA256 = "00" }
 	toBucket := func(s *State) { s.Traits.ReadBack = false }
@@ -84,14 +98,19 @@ func TestChangedRequestKeepsOnlyItsOwnData(t *testing.T) {
 		"mirror":                       {nil, url(mirror), true, 5},
 		"declared mirror, to a bucket": {func(s *State) { toBucket(s); s.Spec.Mirrors = []place.Place{place.Of(mirror)} }, url(mirror), true, 0},
 		"other part with a checksum":   {withChecksum, url(otherPart), true, 0},
-		"new token":                    {nil, header("Authorization", "Bearer new"), true, 0},
-		"new user agent":               {nil, header("User-Agent", "curl"), true, 0},
-		"header that may be a key":     {nil, header("X-Vendor", "3f9a1c7e5b2d4f60"), true, 5},
+		"new token":                    {nil, header("Authorization", "Bearer new"), true, 5},
+		"new user agent":               {nil, header("User-Agent", "curl"), true, 5},
+		"renewed for the same ID":      {nil, renew(renewed), true, 5},
+		"same command to a pipe":       {toPipe, repeated("http://a/f.iso?sig=old"), true, 0},
+		"mirror, to a pipe that has discarded its start": {func(s *State) { toPipe(s); s.Gen.Discarded = 4 }, url(mirror), true, 3},
+		"header that may be a key":                       {nil, header("X-Vendor", "3f9a1c7e5b2d4f60"), true, 5},
 
-		"other part":                           {nil, url(otherPart), false, 0},
-		"other part with a checksum to a pipe": {func(s *State) { withChecksum(s); toPipe(s) }, url(otherPart), false, 0},
-		"mirror, to a bucket":                  {toBucket, url(mirror), false, 0},
-		"other format":                         {nil, header("Accept", "text/csv"), false, 0},
+		"other part":                             {nil, url(otherPart), false, 0},
+		"other part with a checksum to a pipe":   {func(s *State) { withChecksum(s); toPipe(s) }, url(otherPart), false, 0},
+		"new command to a pipe":                  {toPipe, repeated(renewed), false, 0},
+		"new command to a pipe with the same ID": {toPipe, renew(renewed), false, 0},
+		"mirror, to a bucket":                    {toBucket, url(mirror), false, 0},
+		"other format":                           {nil, header("Accept", "text/csv"), false, 0},
 		"other user": {
 			func(s *State) { s.Spec.Source.Headers = []place.Header{place.LoginHeader("ann:1")} },
 			header("Authorization", place.LoginHeader("bob:1").Value), false, 0,
@@ -109,6 +128,32 @@ func TestChangedRequestKeepsOnlyItsOwnData(t *testing.T) {
 		s, _, err := Apply(s, tc.change(&s), Context{})
 		if kept := s.Gen.Ledger.Bytes() > 0; err != nil || kept != tc.keeps || s.Overlap() != tc.overlap {
 			t.Errorf("%s: kept %v with overlap %d, %v; want %v and %d", name, kept, s.Overlap(), err, tc.keeps, tc.overlap)
+		}
+	}
+}
+
+// After a crash, the partial file has other parts than the record lists.
+func TestMirrorNeedsAnOverlapInThePartsFound(t *testing.T) {
+	for name, tc := range map[string]struct {
+		found []int
+		keeps bool
+	}{
+		"first parts":      {[]int{1, 2}, true},
+		"only later parts": {[]int{2, 3}, false},
+		"all parts":        {[]int{1, 2, 3}, false},
+	} {
+		s := stoppedDownload()
+		s.Gen.Ledger = parts.Ledger{}
+		_, _ = s.Apply(Update{Source: new("http://b/f.iso")}, Context{})
+		var found PartsFound
+		for _, n := range tc.found {
+			offset, size := s.Gen.Plan.Part(n)
+			found.Parts = append(found.Parts, parts.Part{Number: n, Offset: offset, Size: size, CRC64: 1})
+		}
+		s.Phase = PhaseRunning
+		_, _ = s.Apply(found, Context{})
+		if kept := s.Gen.Ledger.Bytes() > 0; kept != tc.keeps {
+			t.Errorf("%s: kept %v, want %v", name, kept, tc.keeps)
 		}
 	}
 }

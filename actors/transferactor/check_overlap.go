@@ -16,13 +16,21 @@ type overlapCheck struct {
 	upload transfer.UploadRef
 	// size is the number of bytes to compare, and end is the offset after them.
 	size, end int64
+	// isOnlyEvidence is set if the requests alone do not show that both sources have the same file.
+	isOnlyEvidence bool
 }
 
 func (t *transferActor) overlapCheck(e transfer.Open) overlapCheck {
 	if e.Offset == 0 || t.state.Overlap() == 0 {
 		return overlapCheck{}
 	}
-	return overlapCheck{store: t.store(), upload: t.state.Gen.Upload, size: t.state.Overlap(), end: e.Offset}
+	return overlapCheck{
+		store:          t.store(),
+		upload:         t.state.Gen.Upload,
+		size:           t.state.Overlap(),
+		end:            e.Offset,
+		isOnlyEvidence: t.state.DependsOnOverlap(),
+	}
 }
 
 // consume reads the overlapping bytes from resp. It returns nil if they equal the stored ones.
@@ -33,6 +41,9 @@ func (o overlapCheck) consume(ctx context.Context, resp *backend.Response) trans
 	stored, err := o.readStored(ctx)
 	if err != nil {
 		return storeFailed(err)
+	}
+	if o.isOnlyEvidence && isPadding(stored) {
+		return transfer.OpenFailed{Err: backend.Changed("cannot verify that the new source has the same content")}
 	}
 	received := make([]byte, o.size)
 	if _, err := io.ReadFull(resp.Body, received); err != nil {
@@ -47,6 +58,9 @@ func (o overlapCheck) consume(ctx context.Context, resp *backend.Response) trans
 	}
 	return nil
 }
+
+// isPadding reports whether data repeats one byte, as the unused areas of any two disk images do.
+func isPadding(data []byte) bool { return len(data) == 0 || bytes.Count(data, data[:1]) == len(data) }
 
 func (o overlapCheck) readStored(ctx context.Context) ([]byte, error) {
 	body, err := o.store.ReadBack(ctx, backend.Upload(o.upload), o.end)

@@ -16,8 +16,9 @@ var (
 	tokenParameter     = lazyregexp.New(`(?i)^((access|auth)?_?token|auth(_key)?|jwt|__token__|__gda__|hdn(ts|tl|ea))=`)
 	hashParameter      = lazyregexp.New(`(?i)^(md5|hash|st|h|e)=`)
 	expiry             = lazyregexp.New(`(?i)[?&](expires?|e)=\d+(&|$)`)
-	possibleToken      = lazyregexp.New(`(?i)^(md5|hash|st|api_?key|sign|secure|verify|valid(from|to)|session_?(id)?|security-token)=`)
-	signatureTerms     = lazyregexp.New(`(?i)^((x-amz|x-goog|x-oss|q)-[a-z-]+|(temp_url_)?exp(ires?|iry)?|ts|timestamp|nonce|policy|` +
+	possibleToken      = lazyregexp.New(`(?i)^(md5|hash|st|api_?key|sign|secure|verify|valid(from|to)|session_?(id)?|` +
+		`[\w-]*(token|auth|authorization|signature|ticket))=`)
+	signatureTerms = lazyregexp.New(`(?i)^((x-amz|x-goog|x-oss|q)-[a-z-]+|(temp_url_)?exp(ires?|iry)?|ts|timestamp|nonce|policy|` +
 		`key-pair-id|keyname|(awsaccesskey|ossaccesskey|googleaccess)id|s[eiprstv]|sip|spr|srt|scid|sk([estv]|oid|tid))=`)
 )
 
