@@ -42,7 +42,7 @@ func selectingQuery(p Place) string {
 	}
 	url := p.url
 	if rest := without(url, signatureParameter(), tokenParameter(), possibleToken()); rest != url {
-		url = without(rest, signatureTerms(), hashParameter())
+		url = without(rest, signatureTerms(), hashParameter(), possibleTerms())
 	}
 	_, query, _ := strings.Cut(url, "?")
 	return query

@@ -10,14 +10,16 @@ import (
 
 // Patterns for query parameters. signatureTerms matches parameters that accompany a signature or token, such as an
 // expiry time. hashParameter matches those that hold a token if the URL has an expiry, as with nginx's secure_link.
-// possibleToken matches those that hold a token on some servers, and select the file on others.
+// possibleToken matches those that hold a token on some servers, and select the file on others. possibleTerms matches
+// those that accompany such a token in the links of Discord and Facebook.
 var (
 	signatureParameter = lazyregexp.New(`(?i)^(sig|signature|hmac|temp_url_sig|(x-amz|x-goog|x-oss|q)-signature)=`)
 	tokenParameter     = lazyregexp.New(`(?i)^((access|auth)?_?token|auth(_key)?|jwt|__token__|__gda__|hdn(ts|tl|ea))=`)
 	hashParameter      = lazyregexp.New(`(?i)^(md5|hash|st|h|e)=`)
 	expiry             = lazyregexp.New(`(?i)[?&](expires?|e)=\d+(&|$)`)
-	possibleToken      = lazyregexp.New(`(?i)^(md5|hash|st|api_?key|sign|secure|verify|valid(from|to)|session_?(id)?|` +
+	possibleToken      = lazyregexp.New(`(?i)^(md5|hash|st|hm|oh|api_?key|sign|secure|verify|valid(from|to)|session_?(id)?|` +
 		`[\w-]*(token|auth|authorization|signature|ticket))=`)
+	possibleTerms  = lazyregexp.New(`^(ex|is|oe|_nc_\w+)=`)
 	signatureTerms = lazyregexp.New(`(?i)^((x-amz|x-goog|x-oss|q)-[a-z-]+|(temp_url_)?exp(ires?|iry)?|ts|timestamp|nonce|policy|` +
 		`key-pair-id|keyname|(awsaccesskey|ossaccesskey|googleaccess)id|s[eiprstv]|sip|spr|srt|scid|sk([estv]|oid|tid))=`)
 )
