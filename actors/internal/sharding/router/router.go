@@ -71,7 +71,7 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 			return nil, err
 		}
 	}
-	retryCtx, cancel := rt.withRouteTimeout(ctx)
+	retryCtx, cancel := rt.withRouteTimeout(ctx, timeoutFor(msg, rt.cfg.RouteTimeout))
 	defer cancel()
 	began := time.Now()
 	mayBeDone := false // an earlier attempt may have been executed
@@ -99,14 +99,22 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 	}
 }
 
-// withRouteTimeout returns a context that expires after RouteTimeout.
-func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+// timeoutFor extends the usual timeout for a request with a long list, which takes seconds to encode and store.
+func timeoutFor(msg message.ForTransfer, usual time.Duration) time.Duration {
+	if r, ok := msg.(*message.EntityRequest); ok && r.FullBody != nil {
+		return 5 * usual
+	}
+	return usual
+}
+
+// withRouteTimeout returns a context that expires after timeout.
+func (rt *Router) withRouteTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, expire := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(rt.cfg.RouteTimeout, panics.Guard(ctx, func() {
+	timer := time.AfterFunc(timeout, panics.Guard(ctx, func() {
 		// If some node has lost access to the state store, double the timeout to give other nodes time to take over its
 		// shards. An idle node may not notice that its writes fail until this request reaches it.
 		if r := rt.routes.Load(); r != nil && len(r.storeLost) > 0 {
-			_ = retry.Sleep(ctx, rt.cfg.RouteTimeout)
+			_ = retry.Sleep(ctx, timeout)
 		}
 		expire(context.DeadlineExceeded)
 	}))

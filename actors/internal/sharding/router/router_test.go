@@ -15,6 +15,7 @@ import (
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -100,6 +101,31 @@ func TestOnlySafeRequestsAreRepeated(t *testing.T) {
 			})
 		})
 	}
+}
+
+// slowOwner is another node that needs three seconds for a request.
+type slowOwner struct{ received [][]byte }
+
+func (s *slowOwner) Call(ctx context.Context, _ placement.Member, _ string, call []byte) ([]byte, error) {
+	s.received = append(s.received, call)
+	return nil, retry.Sleep(ctx, 3*time.Second)
+}
+
+func TestLongListIsSentOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rt, _ := routerTo()
+		owner := &slowOwner{}
+		rt.cfg.Peers = owner
+		encode := func() ([]byte, error) {
+			time.Sleep(rt.cfg.RouteTimeout)
+			return []byte("with the list"), nil
+		}
+		at := record.Address{Kind: record.KindSync, ID: "s"}
+		_, err := rt.Request(t.Context(), &message.EntityRequest{At: at, Op: message.OpCreate, FullBody: encode})
+		if err != nil || len(owner.received) != 1 || !strings.Contains(string(owner.received[0]), "with the list") {
+			t.Errorf("got %v after sending %q, want one call with the list", err, owner.received)
+		}
+	})
 }
 
 func TestStoppingNodeDoesNotRetry(t *testing.T) {

@@ -48,7 +48,9 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 				return &message.Result{Err: backend.AsError(err)}
 			}
 		}
-		if err = rt.Call(ctx, to, KindEntity, call, &res); err == nil {
+		ctx, cancel := context.WithTimeout(ctx, timeoutFor(msg, rt.cfg.CallTimeout))
+		defer cancel()
+		if err = rt.call(ctx, to, KindEntity, call, &res); err == nil {
 			return entityResult(&res)
 		}
 	default:
