@@ -198,7 +198,7 @@ func (s *Requests) createRequest(spec *plan.Spec, call *recordpb.SyncCall) messa
 		return request
 	}
 	request.List = plan.List{Files: spec.Filter.Files, Checksums: spec.Checksums}
-	request.FullBody = sync.OnceValues(func() (_ []byte, err error) {
+	request.FullBody = sync.OnceValues(func() (_ []byte, err error) { //nolint:forbidigo // the router calls it, outside any actor
 		full := proto.CloneOf(call)
 		if full.Sealed, err = record.SealSync(spec, at.Key(), s.Sealer); err != nil {
 			return nil, err
