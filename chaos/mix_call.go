@@ -79,8 +79,8 @@ func outcomeOfCall(call string, err error) (history.Outcome, string) {
 	if err == nil {
 		return history.OK, ""
 	}
-	var refused *client.Error
-	if !errors.As(err, &refused) {
+	refused, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return history.Unknown, ""
 	}
 	// The outcome of a delete that returns "not found" is unknown, because an earlier attempt may have succeeded

@@ -152,8 +152,7 @@ func TestDeadStore_Long(t *testing.T) {
 		Id: "dead", Source: &pb.Endpoint{Url: o.URL("/f")},
 		Destination: &pb.Endpoint{Url: "s3://bucket/f"},
 	}, true)
-	var refused *client.Error
-	if !errors.As(err, &refused) || refused.Code != "store.unavailable" || !refused.Retryable {
+	if refused, ok := errors.AsType[*client.Error](err); !ok || refused.Code != "store.unavailable" || !refused.Retryable {
 		t.Errorf("Create with a dead store: %v, want a retryable store.unavailable", err)
 	}
 	if left := records(t, s.data); len(left) > 0 {

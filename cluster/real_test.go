@@ -190,8 +190,7 @@ func TestOnSocketsRefusals(t *testing.T) {
 		cfg := cluster.Config{Name: "n2", BindAddr: "127.0.0.1:0", Seeds: []string{seedOf(n1)}, Meta: identity, Keys: [][]byte{[]byte(strings.Repeat("k", 32))}}
 		cfg.Meta.ClusterID = "c2"
 		_, err := cluster.Start(cfg)
-		var foreign *cluster.ForeignError
-		if !errors.As(err, &foreign) || foreign.Node != "n1" || foreign.Addr != seedOf(n1) {
+		if foreign, ok := errors.AsType[*cluster.ForeignError](err); !ok || foreign.Node != "n1" || foreign.Addr != seedOf(n1) {
 			t.Errorf("start: %v", err)
 		}
 	})

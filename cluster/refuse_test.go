@@ -69,8 +69,8 @@ func TestForeignersAreRefused(t *testing.T) {
 				nodes := together(w, 4)
 				undisturbed(w, nodes, func() {
 					_, err := w.try("n9", 1, tc.change)
-					var foreign *cluster.ForeignError
-					if !errors.As(err, &foreign) {
+					foreign, ok := errors.AsType[*cluster.ForeignError](err)
+					if !ok {
 						t.Fatalf("start: %v", err)
 					}
 					if foreign.Field != tc.want.Field || foreign.Theirs != tc.want.Theirs || foreign.Ours != tc.want.Ours {
@@ -125,8 +125,8 @@ func TestWhoCannotBeUnderstoodIsRefused(t *testing.T) {
 				w.within(convergence, "all see all", func() bool { return all(nodes, names(nodes)) })
 				undisturbed(w, nodes, func() {
 					_, err := w.try("n9", 1, tc.theirs)
-					var mismatch *cluster.KeyMismatchError
-					if !errors.As(err, &mismatch) {
+					mismatch, ok := errors.AsType[*cluster.KeyMismatchError](err)
+					if !ok {
 						t.Fatalf("start: %v", err)
 					}
 					if !strings.Contains(err.Error(), "all nodes use the same gossip key") || !strings.HasPrefix(mismatch.Seed, "10.0.0.") {
@@ -250,8 +250,7 @@ func TestNameThatIsTaken(t *testing.T) {
 		nodes := together(w, 5)
 		undisturbed(w, nodes, func() {
 			_, err := w.try("n3/33", 7)
-			var taken *cluster.NameTakenError
-			if !errors.As(err, &taken) || taken.Name != "n3" || taken.Addr != "10.0.0.3:7482" {
+			if taken, ok := errors.AsType[*cluster.NameTakenError](err); !ok || taken.Name != "n3" || taken.Addr != "10.0.0.3:7482" {
 				t.Fatalf("start: %v", err)
 			}
 		})
@@ -270,8 +269,7 @@ func TestNameTakenUnseen(t *testing.T) {
 		w.network.Resume("10.0.0.3")
 		var err error
 		w.within(convergence, "the old instance fails", func() bool { err = old.failure(); return err != nil })
-		var taken *cluster.NameTakenError
-		if !errors.As(err, &taken) || taken.Addr != "10.0.0.33:7482" {
+		if taken, ok := errors.AsType[*cluster.NameTakenError](err); !ok || taken.Addr != "10.0.0.33:7482" {
 			t.Errorf("it failed with %v", err)
 		}
 		undisturbed(w, nodes, func() { time.Sleep(time.Minute) })

@@ -19,7 +19,7 @@ func TestJoinErrorsNameTheSetting(t *testing.T) {
 	} {
 		nodetest.WantConfigError(t, joinError(err), key)
 	}
-	if e := (*config.Error)(nil); errors.As(joinError(errors.New("another")), &e) {
+	if e, ok := errors.AsType[*config.Error](joinError(errors.New("another"))); ok {
 		t.Errorf("joinError of an unrelated error is the configuration error %v, want none", e)
 	}
 }

@@ -79,8 +79,7 @@ func TestNodeOnACopyOfTheStoreDoesNotStart(t *testing.T) {
 				}
 				for range 2 { // a supervisor starts the node again
 					_, err := s.Try(nodetest.IP2, tc.change, inFolder(copied))
-					var refusal *config.Error
-					if !errors.As(err, &refusal) || refusal.Key != "state-store" || !strings.Contains(err.Error(), "store is a copy") {
+					if refusal, ok := errors.AsType[*config.Error](err); !ok || refusal.Key != "state-store" || !strings.Contains(err.Error(), "store is a copy") {
 						s.Fatalf("start on the copy: %v, want a refusal", err)
 					}
 					time.Sleep(15 * time.Second)

@@ -418,7 +418,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 	case failure = <-system.Failed():
-		if code := (*errcode.Error)(nil); errors.As(failure, &code) && code.Code == errcode.NotOwner {
+		if code, ok := errors.AsType[*errcode.Error](failure); ok && code.Code == errcode.NotOwner {
 			failure = config.Errorf("name", "node name %s is in use by another process: give each node a unique name", n.cfg.Name)
 		}
 	case failure = <-n.member.failed():

@@ -28,11 +28,9 @@ func ValidPrefix(prefix string) bool {
 	if prefix == "" {
 		return true
 	}
-	folder := ""
 	last := prefix
-	if i := strings.LastIndexByte(prefix, '/'); i >= 0 {
-		folder = prefix[:i]
-		last = prefix[i+1:]
+	if folder, name, found := strings.CutLast(prefix, "/"); found {
+		last = name
 		if !ValidKey(folder) {
 			return false
 		}

@@ -68,8 +68,8 @@ func (f *UploadServer) take(ctx context.Context, u *upload.Upload, fault ServerF
 }
 
 func contentUnreadable(err error) *upload.Failure {
-	var e *errcode.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok {
 		e = &errcode.Error{Code: errcode.Reset, Message: "the content cannot be read", Err: err}
 	}
 	return &upload.Failure{Err: e, Unknown: true, Sent: true}

@@ -245,8 +245,7 @@ func (b *Bubble) CheckResult(id string) {
 // Code fails the test unless err has the given error code.
 func (b *Bubble) Code(err error, want errcode.Code) {
 	b.Helper()
-	var te *errcode.Error
-	if !errors.As(err, &te) || te.Code != want {
+	if te, ok := errors.AsType[*errcode.Error](err); !ok || te.Code != want {
 		b.Fatalf("error %v, want %s", err, want)
 	}
 }

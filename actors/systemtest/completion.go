@@ -80,8 +80,7 @@ func (c *Cluster) WantCompletion(id string, want completion.Phase) actors.Comple
 
 // CodeOf returns the code of an error, or "" if it has none.
 func CodeOf(err error) errcode.Code {
-	var e *errcode.Error
-	errors.As(err, &e)
+	e, _ := errors.AsType[*errcode.Error](err)
 	if e == nil {
 		return ""
 	}

@@ -55,7 +55,7 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 			b.Errorf("found %d transfers to the same name at another server, %v", len(page.Transfers), err)
 		}
 		_, _, err = sys.Create(b.Context(), b.Spec("a"), false)
-		if e := new(errcode.Error); !errors.As(err, &e) || e.Code != errcode.IDConflict {
+		if e, ok := errors.AsType[*errcode.Error](err); !ok || e.Code != errcode.IDConflict {
 			b.Errorf("the same id at another server: %v", err)
 		}
 	})

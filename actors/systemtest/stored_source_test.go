@@ -113,7 +113,7 @@ func TestStoredSourceRefused(t *testing.T) {
 		"s3://results/missing":         errcode.SourceMissing,
 	} {
 		_, _, err := sys.Create(t.Context(), w.storedSpec("a", source, "s3://results/a"), true)
-		if e := (*errcode.Error)(nil); !errors.As(err, &e) || e.Code != code {
+		if e, ok := errors.AsType[*errcode.Error](err); !ok || e.Code != code {
 			t.Errorf("%s: %v, want %s", source, err, code)
 		}
 	}

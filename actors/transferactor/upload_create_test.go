@@ -70,8 +70,7 @@ func TestUploadCreate(t *testing.T) {
 			}, errcode.Presigned, "upload.presigned"},
 		} {
 			_, _, err := sys.Create(b.Context(), systemtest.UploadSpec("a", test.change), true)
-			var e *errcode.Error
-			if !errors.As(err, &e) || e.Code != test.code || e.Field != test.field {
+			if e, ok := errors.AsType[*errcode.Error](err); !ok || e.Code != test.code || e.Field != test.field {
 				b.Errorf("%s: %v, field %q", name, err, e.Field)
 			}
 		}

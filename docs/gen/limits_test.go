@@ -137,8 +137,8 @@ func TestLimitsAreThoseOfTheCode(t *testing.T) {
 			t.Errorf("%q has no constant in the table of this test", what)
 			continue
 		}
-		dot := strings.LastIndex(place, ".")
-		got, err := constantOf(filepath.Join(root, place[:dot]), place[dot+1:])
+		folder, name, _ := strings.CutLast(place, ".")
+		got, err := constantOf(filepath.Join(root, folder), name)
 		if err != nil || got != row.value {
 			t.Errorf("%q: %s is %d (%v), not %d", what, place, got, err, row.value)
 		}

@@ -58,7 +58,7 @@ func lineage(t testing.TB) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		name := t.Name()
 		for yield(name) && strings.Contains(name, "/") {
-			name = name[:strings.LastIndex(name, "/")]
+			name, _, _ = strings.CutLast(name, "/")
 		}
 	}
 }

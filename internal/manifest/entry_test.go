@@ -158,8 +158,8 @@ func TestInvalidChecksumsAreErrors(t *testing.T) {
 		"http://h/a\tMD5HEX\n checksum=md5=OTHERMD5": errcode.Mismatch,
 		`<metalink><file><hash type="md5">0</hash><url>http://h/a</url></file></metalink>`: errcode.Checksum,
 	} {
-		var got *errcode.Error
-		if entries, err := parse(expand(text)); !errors.As(err, &got) || got.Code != want {
+		entries, err := parse(expand(text))
+		if got, ok := errors.AsType[*errcode.Error](err); !ok || got.Code != want {
 			t.Errorf("%q: %s, %v; want %s", text, summary(entries), err, want)
 		}
 	}

@@ -42,15 +42,14 @@ type failure struct {
 // classify assigns an error code to a failure. The original error text is dropped unless it is known to contain no
 // request or response data.
 func (f failure) classify() *errcode.Error {
-	var e *errcode.Error
-	var dns *net.DNSError
-	switch {
-	case errors.As(f.err, &e):
+	if e, ok := errors.AsType[*errcode.Error](f.err); ok {
 		c := *e // several connections may share one error
 		return &c
-	case f.cause != nil:
+	}
+	if f.cause != nil {
 		return canceled(f.cause, f.peer())
-	case errors.As(f.err, &dns):
+	}
+	if dns, ok := errors.AsType[*net.DNSError](f.err); ok {
 		return f.nameError(dns)
 	}
 	if e := TLSError(f.err, f.peer()); e != nil {
@@ -60,7 +59,7 @@ func (f failure) classify() *errcode.Error {
 		return &errcode.Error{Code: code, Message: message, Err: safeCause(f.err)}
 	}
 	peer := f.peer()
-	var missing *familyError
+	missing, lacksFamily := errors.AsType[*familyError](f.err)
 	switch {
 	case isTimeout(f.err):
 		return fail(errcode.Timeout, peer+" timed out")
@@ -70,7 +69,7 @@ func (f failure) classify() *errcode.Error {
 		return fail(errcode.Offline, "no route to "+peer)
 	case errors.Is(f.err, errUnreachable):
 		return &errcode.Error{Code: errcode.Connect, Reason: errcode.NoRoute, Message: "no route to " + peer}
-	case errors.As(f.err, &missing):
+	case lacksFamily:
 		message := "no route to " + peer + ": it has only " + missing.family + " addresses, and " + missing.Error()
 		return &errcode.Error{Code: errcode.Connect, Reason: errcode.NoRoute, Message: message}
 	case isConnect(f.err):
@@ -84,8 +83,8 @@ func (f failure) classify() *errcode.Error {
 // peer returns a description of the host that failed. If the connection to the proxy could not be opened, that is the
 // proxy.
 func (f failure) peer() string {
-	var op *net.OpError
-	if f.proxy != "" && errors.As(f.err, &op) && (op.Op == "dial" || op.Op == "proxyconnect") {
+	op, ok := errors.AsType[*net.OpError](f.err)
+	if f.proxy != "" && ok && (op.Op == "dial" || op.Op == "proxyconnect") {
 		return "the proxy " + f.proxy
 	}
 	return "the server " + f.host
@@ -160,13 +159,13 @@ func isPlainHTTP(err error) bool {
 }
 
 func isTimeout(err error) bool {
-	var t net.Error
-	return errors.Is(err, context.DeadlineExceeded) || (errors.As(err, &t) && t.Timeout())
+	t, ok := errors.AsType[net.Error](err)
+	return errors.Is(err, context.DeadlineExceeded) || (ok && t.Timeout())
 }
 
 func isConnect(err error) bool {
-	var op *net.OpError
-	return (errors.As(err, &op) && (op.Op == "dial" || op.Op == "socks connect" || op.Op == "proxyconnect")) ||
+	op, ok := errors.AsType[*net.OpError](err)
+	return (ok && (op.Op == "dial" || op.Op == "socks connect" || op.Op == "proxyconnect")) ||
 		errors.Is(err, syscall.ECONNREFUSED)
 }
 

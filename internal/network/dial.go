@@ -73,10 +73,10 @@ func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	ctx, cancel := context.WithTimeout(ctx, d.config.ConnectTimeout)
 	defer cancel()
 	addrs, err := d.config.Lookup(ctx, host)
-	var dns *net.DNSError
-	switch {
-	case errors.As(err, &dns):
+	if dns, ok := errors.AsType[*net.DNSError](err); ok {
 		return nil, d.explainLookup(dns)
+	}
+	switch {
 	case err != nil:
 		return nil, &net.DNSError{Err: "lookup failed", Name: host, IsTemporary: true}
 	case len(addrs) == 0:

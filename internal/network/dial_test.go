@@ -19,8 +19,8 @@ import (
 func TestTheSocketsAddressIsChecked(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	d := &dialer{config: Config{Policy: ServerPolicy(nil, nil)}.withDefaults()}
-	var denied *errcode.Error
-	if _, err := d.connect(t.Context(), "tcp", netip.MustParseAddrPort(o.Addr())); !errors.As(err, &denied) || denied.Code != errcode.Egress {
+	_, err := d.connect(t.Context(), "tcp", netip.MustParseAddrPort(o.Addr()))
+	if denied, ok := errors.AsType[*errcode.Error](err); !ok || denied.Code != errcode.Egress {
 		t.Error(err)
 	}
 	if n, _ := o.Connections(); n != 0 {

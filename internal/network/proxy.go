@@ -126,12 +126,12 @@ func parseProxy(raw string) (*url.URL, *errcode.Error) {
 func cutProxyLogin(raw string) (string, *url.Userinfo) {
 	scheme, rest, _ := strings.Cut(raw, "://")
 	authority := rest[:strings.IndexAny(rest+"/", "/?#")]
-	at := strings.LastIndexByte(authority, '@')
-	if at < 0 {
+	login, _, found := strings.CutLast(authority, "@")
+	if !found {
 		return raw, nil
 	}
-	raw = scheme + "://" + rest[at+1:]
-	name, password, hasPassword := strings.Cut(authority[:at], ":")
+	raw = scheme + "://" + strings.TrimPrefix(rest, login+"@")
+	name, password, hasPassword := strings.Cut(login, ":")
 	if !hasPassword {
 		return raw, url.User(unescapeLogin(name))
 	}

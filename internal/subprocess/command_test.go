@@ -403,13 +403,12 @@ func TestNewRefuses(t *testing.T) {
 		"NUL in a value":    {env("A", "\x00"), "env"},
 	} {
 		_, err := New(map[string]Config{"name": tt.config})
-		var e *ConfigError
-		if !errors.As(err, &e) || e.Name != "name" || e.Key != tt.key {
+		if e, ok := errors.AsType[*ConfigError](err); !ok || e.Name != "name" || e.Key != tt.key {
 			t.Errorf(`%s: New: %v, want a ConfigError for the key %s of the command "name"`, name, err, tt.key)
 		}
 	}
-	var e *ConfigError
-	if _, err := New(map[string]Config{"a b": {Argv: []string{good}}}); !errors.As(err, &e) || e.Name != "a b" {
+	_, err := New(map[string]Config{"a b": {Argv: []string{good}}})
+	if e, ok := errors.AsType[*ConfigError](err); !ok || e.Name != "a b" {
 		t.Errorf("a bad name: %v", err)
 	}
 	r, err := New(map[string]Config{"b": {Argv: []string{good}}, "a": {Argv: []string{good}}})

@@ -105,8 +105,7 @@ func TestDeliverJudgesTheStatus(t *testing.T) {
 		if codeOf(err) != tt.code || a.Status != tt.status || a.RetryAfter != tt.asked {
 			t.Errorf("Deliver = %+v, %v; want status %d, RetryAfter %v and the code %q", a, err, tt.status, tt.asked, tt.code)
 		}
-		var e *errcode.Error
-		if errors.As(err, &e) && (e.Status != tt.status || e.RetryAfter != tt.asked || strings.Contains(e.Error(), "secret")) {
+		if e, ok := errors.AsType[*errcode.Error](err); ok && (e.Status != tt.status || e.RetryAfter != tt.asked || strings.Contains(e.Error(), "secret")) {
 			t.Errorf("the error of Deliver is %q with status %d and RetryAfter %v, want %d and %v, and no query in its text",
 				e, e.Status, e.RetryAfter, tt.status, tt.asked)
 		}

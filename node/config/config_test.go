@@ -14,8 +14,7 @@ import (
 // wantConfigError checks that err names the key.
 func wantConfigError(t *testing.T, err error, key string) {
 	t.Helper()
-	var e *Error
-	if !errors.As(err, &e) || e.Key != key {
+	if e, ok := errors.AsType[*Error](err); !ok || e.Key != key {
 		t.Fatalf("error %v, want one about %q", err, key)
 	}
 }

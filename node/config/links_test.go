@@ -66,8 +66,7 @@ func TestBadLinksAreRefused(t *testing.T) {
 		if err == nil {
 			_, err = cfg.Validate()
 		}
-		var wrong *Error
-		if !errors.As(err, &wrong) || !strings.Contains(err.Error(), want) {
+		if _, ok := errors.AsType[*Error](err); !ok || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", content, err, want)
 		}
 	}

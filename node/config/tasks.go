@@ -32,8 +32,8 @@ func (c *Config) checkCommands() error {
 
 // CommandError adds the path of the configuration key to a command's error.
 func CommandError(err error) error {
-	var e *subprocess.ConfigError
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*subprocess.ConfigError](err)
+	if !ok {
 		return err
 	}
 	key := "commands." + e.Name

@@ -28,8 +28,7 @@ func Must[T any](value T, err error) func(testing.TB) T {
 // WantConfigError fails the test unless err is a configuration error for the given key.
 func WantConfigError(t *testing.T, err error, key string) {
 	t.Helper()
-	var e *config.Error
-	if !errors.As(err, &e) || e.Key != key {
+	if e, ok := errors.AsType[*config.Error](err); !ok || e.Key != key {
 		t.Fatalf("error %v, want one about %q", err, key)
 	}
 }

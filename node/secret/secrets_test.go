@@ -86,8 +86,7 @@ func TestSealerRefuses(t *testing.T) {
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			_, err := tt.sealer.Open(tt.name, tt.sealed)
-			var e *errcode.Error
-			if !errors.As(err, &e) || e.Code != errcode.StoreCorrupt || !strings.Contains(e.Message, tt.says) {
+			if e, ok := errors.AsType[*errcode.Error](err); !ok || e.Code != errcode.StoreCorrupt || !strings.Contains(e.Message, tt.says) {
 				t.Fatalf("Open = %v, want store.corrupt with %q", err, tt.says)
 			}
 		})

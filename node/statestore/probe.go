@@ -29,7 +29,7 @@ func CheckReadable(ctx context.Context, records storage.RecordStore) error {
 
 // lostRecords converts a read error that indicates corruption to store.corrupt. It returns nil for any other error.
 func lostRecords(err error) error {
-	if lost := new(storage.Error); errors.As(err, &lost) && lost.Kind == storage.ErrCorrupt {
+	if lost, ok := errors.AsType[*storage.Error](err); ok && lost.Kind == storage.ErrCorrupt {
 		return &errcode.Error{
 			Code:    errcode.StoreCorrupt,
 			Op:      "read",
@@ -107,8 +107,8 @@ func Await(ctx context.Context, log *slog.Logger, step func() error) error {
 
 // isTemporary reports whether a state store error may resolve without a configuration change.
 func isTemporary(err error) bool {
-	var response *s3.ResponseError
-	if (errors.As(err, &response) && response.Code == s3.CodeNoBucket) || storage.KindOf(err) == storage.ErrGone {
+	response, ok := errors.AsType[*s3.ResponseError](err)
+	if (ok && response.Code == s3.CodeNoBucket) || storage.KindOf(err) == storage.ErrGone {
 		return false
 	}
 	return errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable})

@@ -21,8 +21,8 @@ func IsMissing(err error) bool {
 // StoreError converts a storage error to an *errcode.Error.
 func StoreError(err error) *errcode.Error {
 	e := &errcode.Error{Code: errcode.StoreUnavailable, Err: err, Message: "store is not responding"}
-	var se *storage.Error
-	if !errors.As(err, &se) {
+	se, ok := errors.AsType[*storage.Error](err)
+	if !ok {
 		if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 			return e
 		}

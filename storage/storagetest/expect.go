@@ -23,8 +23,8 @@ func must[T any](value T, err error) func(t *testing.T) T {
 // wantKind checks that err is a *storage.Error with the given kind and a non-empty Op.
 func wantKind(t *testing.T, err error, kind storage.Kind) {
 	t.Helper()
-	var e *storage.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*storage.Error](err)
+	if !ok {
 		t.Fatalf("got error %v, want a *storage.Error: %s", err, kind)
 	}
 	if e.Kind != kind || !errors.Is(err, kind) || e.Op == "" {

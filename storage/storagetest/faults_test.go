@@ -40,8 +40,8 @@ func TestFaultsOfAWrite(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := records.Create(t.Context(), "second", []byte("body"))
-			var e *storage.Error
-			if !errors.As(err, &e) || e.Kind != test.kind || e.Op != "create" || e.Name != "second" {
+			e, ok := errors.AsType[*storage.Error](err)
+			if !ok || e.Kind != test.kind || e.Op != "create" || e.Name != "second" {
 				t.Fatalf("got %v", err)
 			}
 			_, err = memory.Get(t.Context(), "second")

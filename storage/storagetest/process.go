@@ -69,8 +69,8 @@ func KillAfter(t *testing.T, cmd *exec.Cmd, acks int) (last string) {
 			}
 		}
 	}
-	var exit *exec.ExitError
-	if err := cmd.Wait(); !errors.As(err, &exit) || exit.Exited() {
+	err = cmd.Wait()
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.Exited() {
 		t.Fatalf("the process was not killed: %v", err)
 	}
 	return last

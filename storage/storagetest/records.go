@@ -257,8 +257,7 @@ func recordEndedContext(t *testing.T, rs storage.RecordStore) {
 		"list":   list,
 		"delete": rs.Delete(ctx, "k", version),
 	} {
-		var e *storage.Error
-		if !errors.As(err, &e) || (e.Kind != storage.ErrUnavailable && e.Kind != storage.ErrUnknown) {
+		if e, ok := errors.AsType[*storage.Error](err); !ok || (e.Kind != storage.ErrUnavailable && e.Kind != storage.ErrUnknown) {
 			t.Errorf("%s with an ended context: error %v, want a storage.Error of the kind %q or %q",
 				op, err, storage.ErrUnavailable, storage.ErrUnknown)
 		}

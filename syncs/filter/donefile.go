@@ -70,8 +70,8 @@ func (p DonePattern) For(file string) []string {
 		return paths
 	}
 	folder, name := path.Split(file)
-	if dot := strings.LastIndexByte(name, '.'); dot > 0 && p.variable == stemVariable {
-		name = name[:dot]
+	if stem, _, _ := strings.CutLast(name, "."); stem != "" && p.variable == stemVariable {
+		name = stem
 	}
 	return []string{folder + p.prefix + name + p.suffix}
 }

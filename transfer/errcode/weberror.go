@@ -69,7 +69,7 @@ func statusName(status int) string {
 }
 
 func certificateName(cause error, otherwise string) string {
-	if errors.As(cause, new(x509.HostnameError)) {
+	if _, ok := errors.AsType[x509.HostnameError](cause); ok {
 		return "CERTIFICATE_COMMON_NAME_IS_INCORRECT"
 	}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](cause); ok {

@@ -129,8 +129,8 @@ func parseServer(pattern string) (string, error) {
 
 // withoutSecrets removes the credentials and query from a URL that was given instead of a pattern.
 func withoutSecrets(pattern string) string {
-	if at := strings.LastIndexByte(pattern, '@'); at >= 0 {
-		pattern = "..." + pattern[at:]
+	if _, host, found := strings.CutLast(pattern, "@"); found {
+		pattern = "...@" + host
 	}
 	pattern, _, _ = strings.Cut(pattern, "?")
 	return pattern

@@ -18,12 +18,12 @@ func CutLogin(raw string) (bare, login string) {
 	if end < 0 {
 		end = len(rest)
 	}
-	at := strings.LastIndex(rest[:end], "@")
-	if at < 0 {
+	login, host, found := strings.CutLast(rest[:end], "@")
+	if !found {
 		return raw, ""
 	}
-	name, password, _ := strings.Cut(rest[:at], ":")
-	return scheme + "://" + rest[at+1:], decodeLogin(name) + ":" + decodeLogin(password)
+	name, password, _ := strings.Cut(login, ":")
+	return scheme + "://" + host + rest[end:], decodeLogin(name) + ":" + decodeLogin(password)
 }
 
 // decodeLogin decodes percent-encoding. Invalid escapes are kept, because users type passwords without

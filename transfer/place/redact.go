@@ -21,8 +21,8 @@ func RedactURL(raw string) string {
 		return chars.Printable(raw)
 	}
 	authority, target := cutAuthority(rest)
-	if i := strings.LastIndexByte(authority, '@'); i >= 0 {
-		authority = authority[i+1:]
+	if _, after, found := strings.CutLast(authority, "@"); found {
+		authority = after
 	}
 	// An unescaped password may contain "/" or another character that ends the authority. Part of the password is then
 	// parsed as an invalid port, so redact everything if the port is invalid.

@@ -145,8 +145,7 @@ func (r *released) decode(into proto.Message, args ...string) {
 func (r *released) checkExit(code int, args ...string) {
 	r.Helper()
 	out, err := r.command(args...).CombinedOutput()
-	var exit *exec.ExitError
-	if !errors.As(err, &exit) || exit.ExitCode() != code {
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != code {
 		r.Errorf("godwit %s: %v, want exit code %d\n%s", strings.Join(args, " "), err, code, out)
 	}
 }

@@ -96,12 +96,12 @@ func signedWith(keyFile, token string) bool {
 	text, _ := os.ReadFile(keyFile)
 	_ = json.Unmarshal(text, &account)
 	block, _ := pem.Decode([]byte(account.Key))
-	dot := strings.LastIndexByte(token, '.')
-	if block == nil || dot < 0 {
+	signed, encoded, found := strings.CutLast(token, ".")
+	if block == nil || !found {
 		return false
 	}
 	key, err := x509.ParsePKCS1PrivateKey(block.Bytes)
-	signature, _ := base64.RawURLEncoding.DecodeString(token[dot+1:])
-	sum := sha256.Sum256([]byte(token[:dot]))
+	signature, _ := base64.RawURLEncoding.DecodeString(encoded)
+	sum := sha256.Sum256([]byte(signed))
 	return err == nil && rsa.VerifyPKCS1v15(&key.PublicKey, crypto.SHA256, sum[:], signature) == nil
 }

@@ -200,7 +200,7 @@ func (x *exchange) classify(err error) (storage.Kind, error) {
 	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound {
 		return failed, fmt.Errorf("%w; check the storage account name", e)
 	}
-	if errors.As(err, new(*azcore.ResponseError)) { // its message would include the response body
+	if _, ok := errors.AsType[*azcore.ResponseError](err); ok { // its message would include the response body
 		return storage.ErrInvalid, errNotAzure
 	}
 	return failed, err

@@ -385,8 +385,8 @@ func (o *Backend) fail(op, name string, err error) error {
 
 // isEscape reports whether os.Root rejected a path for escaping the root. Package os does not export that error.
 func isEscape(err error) bool {
-	var path *fs.PathError
-	return errors.As(err, &path) && path.Err != nil && path.Err.Error() == "path escapes from parent"
+	path, ok := errors.AsType[*fs.PathError](err)
+	return ok && path.Err != nil && path.Err.Error() == "path escapes from parent"
 }
 
 // checkPart returns a description of the problem with a part's range, or "" if there is none.

@@ -113,7 +113,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	soon, cancel := hostgate.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
 	defer cancel()
 	b, r, err := c.find(soon, req, u, true)
-	if errors.As(err, new(restartError)) {
+	if _, ok := errors.AsType[restartError](err); ok {
 		b, r, err = c.find(soon, req, u, false)
 	}
 	if errors.Is(err, network.ErrNoTunnel) && c.Gateway != nil && !place.SchemeNamed(u.Scheme).TLS {

@@ -162,7 +162,7 @@ func machineToken(ctx context.Context, server *metadata.Client) (account.Token, 
 }
 
 func machineError(err error) *account.TokenError {
-	if errors.As(err, new(metadata.NotDefinedError)) {
+	if _, ok := errors.AsType[metadata.NotDefinedError](err); ok {
 		return noCredentials("this machine has no service account")
 	}
 	response, responded := errors.AsType[*metadata.Error](err)

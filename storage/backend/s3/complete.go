@@ -75,7 +75,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if onFolder && ctx.Err() == nil {
 		err = &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrInvalid, Err: errOnFolder}
 	}
-	if answer := new(ResponseError); errors.As(err, &answer) && answer.Code == codeConditionConflict && len(parts) > 0 {
+	if answer, ok := errors.AsType[*ResponseError](err); ok && answer.Code == codeConditionConflict && len(parts) > 0 {
 		err = &storage.Error{Op: op, Name: up.Name, Kind: backend.ErrNoUpload, Err: answer}
 	}
 	if err == nil && len(parts) == 0 {

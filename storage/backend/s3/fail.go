@@ -24,7 +24,7 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 		if kind, unsent := objstore.Unsent(cause); unsent != nil {
 			return &storage.Error{Op: op, Name: name, Kind: kind, Err: withBundleAdvice(unsent)}
 		}
-		if missing := (*aws.CredentialsError)(nil); errors.As(cause, &missing) {
+		if missing, ok := errors.AsType[*aws.CredentialsError](cause); ok {
 			kind := storage.ErrDenied
 			if missing.ProxyRefused {
 				return &storage.Error{Op: op, Name: name, Kind: kind, Err: errcode.Errorf(errcode.ProxyAuth, "%v", missing)}

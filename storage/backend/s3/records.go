@@ -231,8 +231,8 @@ func (s *Records) ClockSkew(ctx context.Context) (time.Duration, error) {
 // fail converts errors that have a different meaning for records than for objects.
 func (s *Records) fail(t *exchange, op, key string, n requestKind, err error) error {
 	out := t.fail(op, key, n, err)
-	var e *storage.Error
-	if !errors.As(out, &e) {
+	e, ok := errors.AsType[*storage.Error](out)
+	if !ok {
 		return out
 	}
 	if asked, ok := errors.AsType[*backend.PauseError](e.Err); ok {

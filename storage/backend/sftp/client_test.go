@@ -92,8 +92,8 @@ func readAll(t *testing.T, c *sftp.Client, req backend.Request) []byte {
 // codeOf returns the code of err, and fails the test if there is no error.
 func codeOf(t *testing.T, err error) errcode.Code {
 	t.Helper()
-	var e *errcode.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok {
 		t.Fatalf("the error is %v", err)
 	}
 	return e.Code

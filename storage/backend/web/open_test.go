@@ -213,8 +213,7 @@ func TestWrongAnswersAreNeverDelivered(t *testing.T) {
 				t.Fatalf("error %v, want %q", err, tc.want)
 			}
 			if err != nil {
-				var e *errcode.Error
-				errors.As(err, &e)
+				e, _ := errors.AsType[*errcode.Error](err)
 				if e.Op == "" || e.Subject != o.Addr() {
 					t.Errorf("op %q, subject %q", e.Op, e.Subject)
 				}
@@ -371,8 +370,8 @@ func TestStatusSaysWhenToComeBack(t *testing.T) {
 			Behavior: webtest.Behavior{Status: status, StatusTimes: 2, RetryAfter: "120"},
 		})
 		_, _, err := fetch(t, newClient(t, o), first(o.URL("/f")))
-		var e *errcode.Error
-		if !errors.As(err, &e) || e.Code != want || e.Status != status {
+		e, ok := errors.AsType[*errcode.Error](err)
+		if !ok || e.Code != want || e.Status != status {
 			t.Errorf("%d: %v, status %d", status, err, e.Status)
 		}
 		if wait := map[bool]time.Duration{true: 2 * time.Minute}[want == errcode.StatusRetry]; e.RetryAfter != wait {

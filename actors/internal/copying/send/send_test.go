@@ -364,8 +364,7 @@ func TestReadFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := io.ReadAll(body)
-		var e *errcode.Error
-		if !errors.As(err, &e) || e.Code != test.code || len(got) != len("before")+100 {
+		if e, ok := errors.AsType[*errcode.Error](err); !ok || e.Code != test.code || len(got) != len("before")+100 {
 			t.Errorf("%s: %v after %d bytes", name, err, len(got))
 		}
 		if lost := c.Lost() != nil; lost != (test.code == errcode.SourceChanged) {

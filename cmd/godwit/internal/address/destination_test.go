@@ -42,7 +42,7 @@ func TestResolve(t *testing.T) {
 	}
 	for _, dest := range []string{"-", "https://h/x", "HTTP://h/x", "ftp://h/x", "\x1b[31m://x"} {
 		_, err := here.Resolve(dest, url)
-		if own := (*cli.Error)(nil); !errors.As(err, &own) || own.Code != cli.CodeUsage || strings.ContainsAny(own.Message, "\x1b") {
+		if own, ok := errors.AsType[*cli.Error](err); !ok || own.Code != cli.CodeUsage || strings.ContainsAny(own.Message, "\x1b") {
 			t.Errorf("resolve(%q): %v", dest, err)
 		}
 	}

@@ -48,7 +48,7 @@ func TestEnvironmentNamesTheVariable(t *testing.T) {
 		fs.Int("slots", 1, "")
 		fs.StringArray("header", nil, "")
 		err := FromEnvironment(fs, lookup(map[string]string{name: value}))
-		if own := (*Error)(nil); !errors.As(err, &own) || own.Code != CodeUsage || !strings.HasPrefix(own.Message, name) {
+		if own, ok := errors.AsType[*Error](err); !ok || own.Code != CodeUsage || !strings.HasPrefix(own.Message, name) {
 			t.Errorf("FromEnvironment with %s=%s: %v, want a usage error that begins with the variable", name, value, err)
 		}
 	}

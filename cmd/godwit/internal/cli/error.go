@@ -56,7 +56,7 @@ func Usagef(format string, args ...any) error {
 // Unreadable returns an error for a file that cannot be read. flag is the flag that specified the file.
 func Unreadable(flag string, err error) error {
 	name := "file"
-	if path := (*fs.PathError)(nil); errors.As(err, &path) {
+	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		name = Printable(path.Path)
 	}
 	return &Error{

@@ -95,10 +95,10 @@ func WithLocation(err error, where string) error {
 // adviceOf returns the hint attached to err, or else the default hint for its code. paths lists file names that may
 // appear in the message; they are ignored when choosing a hint.
 func adviceOf(err error, m *pb.Error, paths ...string) string {
-	if own := (*Error)(nil); errors.As(err, &own) && own.Advice != "" {
+	if own, ok := errors.AsType[*Error](err); ok && own.Advice != "" {
 		return own.Advice
 	}
-	if better := (*adviceError)(nil); errors.As(err, &better) {
+	if better, ok := errors.AsType[*adviceError](err); ok {
 		return better.advice
 	}
 	if m.GetCode() == client.CodeUnreachable {

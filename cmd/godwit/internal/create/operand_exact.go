@@ -32,8 +32,8 @@ func (l *locator) locateExactly(arg string) (operand, error) {
 // exactPathURL is like pathURL, but requires the element before ".." to be a folder, and resolves symlinks if the path
 // ends in "." or "..".
 func exactPathURL(path string) (string, error) {
-	if i := strings.LastIndex(path+"/", "/../"); i >= 0 {
-		if _, err := os.Stat(path[:i] + "/.."); err != nil {
+	if before, _, found := strings.CutLast(path+"/", "/../"); found {
+		if _, err := os.Stat(before + "/.."); err != nil {
 			return "", cli.Unreadable("PLACE", err)
 		}
 	}

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 
 // codeOf is the code of a command's own error, or "".
 func codeOf(err error) string {
-	if own := (*cli.Error)(nil); errors.As(err, &own) {
+	if own, ok := errors.AsType[*cli.Error](err); ok {
 		return own.Code
 	}
 	return ""

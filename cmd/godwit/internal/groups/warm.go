@@ -121,7 +121,7 @@ The first run starts immediately. Running the command again returns the existing
 			// Parse the list here to report syntax errors early. Other errors are reported later, when the server reads
 			// it.
 			list, err := manifest.Parse(want.GetManifest(), manifest.Options{MaxBytes: warm.MaxList})
-			if invalid := (*errcode.Error)(nil); errors.As(err, &invalid) {
+			if invalid, ok := errors.AsType[*errcode.Error](err); ok {
 				return &cli.Error{
 					Code:    string(invalid.Code),
 					Message: "--manifest: " + invalid.Message,

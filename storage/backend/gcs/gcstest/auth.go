@@ -51,12 +51,12 @@ func (f *Fake) keyFile(key *rsa.PrivateKey) string {
 
 // isSigned reports whether a JSON Web Token was signed by the service account.
 func isSigned(token string) bool {
-	dot := strings.LastIndexByte(token, '.')
-	signature, err := base64.RawURLEncoding.DecodeString(token[dot+1:])
-	if dot < 0 || err != nil {
+	signed, encoded, found := strings.CutLast(token, ".")
+	signature, err := base64.RawURLEncoding.DecodeString(encoded)
+	if !found || err != nil {
 		return false
 	}
-	sum := sha256.Sum256([]byte(token[:dot]))
+	sum := sha256.Sum256([]byte(signed))
 	return rsa.VerifyPKCS1v15(&accountKey().PublicKey, crypto.SHA256, sum[:], signature) == nil
 }
 
