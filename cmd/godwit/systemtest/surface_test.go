@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -23,27 +24,36 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestReleasedSurface checks that the commands, flags, exit codes, API, metrics and exports of
-// packages godwit, client and embedded of a released version still exist. Each release adds its new items to
-// the list. Defaults must not change either, except as listed in newDefaults.
+// TestReleasedSurface checks that the commands, flags, defaults, exit codes, API, metrics and exports of packages
+// godwit, client and embedded are those of the last release, except for additions and the lines in breaks.txt.
 func TestReleasedSurface(t *testing.T) {
-	const list = "../testdata/released/surface.txt"
-	now := surface(t)
-	text, err := os.ReadFile(list)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if os.Getenv("WRITE_RELEASED_SURFACE") != "" {
-		all := append(strings.Split(strings.TrimSpace(string(text)), "\n"), now...)
-		slices.Sort(all)
-		if err := os.WriteFile(list, []byte(strings.Join(slices.Compact(all), "\n")+"\n"), 0o600); err != nil {
+	const (
+		surfaceFile = "../testdata/released/surface.txt"
+		breaksFile  = "../testdata/released/breaks.txt"
+	)
+	read := func(name string) string {
+		text, err := os.ReadFile(name)
+		if err != nil {
 			t.Fatal(err)
 		}
+		return string(text)
 	}
-	for was := range strings.Lines(string(text)) {
-		if was = newDefaults.Replace(strings.TrimSpace(was)); !slices.Contains(now, was) {
-			t.Errorf("released, and missing or changed: %s", was)
-		}
+	now := surface(t)
+	released := strings.Split(strings.TrimSpace(read(surfaceFile)), "\n")
+	breaks := read(breaksFile)
+	for _, problem := range compareSurfaces(released, now, breaks, read("../../../CHANGELOG.md")) {
+		t.Error(problem)
+	}
+	if os.Getenv("WRITE_RELEASED_SURFACE") == "" || t.Failed() {
+		return
+	}
+	comments := regexp.MustCompile(`(?m)^#.*\n`).FindAllString(breaks, -1)
+	err := errors.Join(
+		os.WriteFile(surfaceFile, []byte(strings.Join(now, "\n")+"\n"), 0o600),
+		os.WriteFile(breaksFile, []byte(strings.Join(comments, "")), 0o600),
+	)
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -55,14 +65,6 @@ func TestSurfaceHasThePackages(t *testing.T) {
 		}
 	}
 }
-
-// newDefaults lists the flag defaults that have changed since a release. With all the new values, a
-// lost node is detected as quickly as with the old values. It also has the flags that accept more words.
-var newDefaults = strings.NewReplacer(
-	`--gossip-probe-interval - duration, default "500ms"`, `--gossip-probe-interval - duration, default "1s"`,
-	`--gossip-suspicion - int, default "4"`, `--gossip-suspicion - int, default "1"`,
-	`--links - skip|keep|follow,`, `--links - skip|keep|follow|follow-all,`,
-)
 
 // surface lists the public interfaces of godwit, one per line.
 func surface(t *testing.T) []string {
