@@ -37,8 +37,6 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
-	"godwit/transfer/errcode"
-	"godwit/transfer/task"
 )
 
 // newSystem creates a node's components in dependency order. It does not spawn the actors.
@@ -100,13 +98,7 @@ func newSystem(cfg Config) *System {
 		Warnings:         cfg.Warnings,
 		Timeout:          cfg.RouteTimeout,
 	})
-	checkTask := func(ns string, spec *task.Spec, format uint32) *errcode.Error {
-		if e := rules.CheckTask(ns, spec); e != nil {
-			return e
-		}
-		return s.router.RequireFormat(func() uint32 { return format })
-	}
-	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, cfg.Rollbacks, checkTask, cfg.RouteTimeout)
+	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, cfg.Rollbacks, rules.CheckTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
 	s.explainer = &explain.Explainer{
 		Node:      cfg.Node,
@@ -137,20 +129,19 @@ func newSystem(cfg Config) *System {
 		Node:       cfg.Node,
 	}
 	s.syncs = &syncactor.Requests{
-		Endings:       &syncactor.Endings{},
-		Router:        s.router,
-		Lister:        s.lists,
-		Access:        rules,
-		Sealer:        cfg.Sealer,
-		Stores:        stores,
-		Pages:         cfg.Pages,
-		OnDemand:      cfg.OnDemand,
-		Explainer:     s.explainer,
-		Records:       s.records,
-		RequireFormat: s.router.RequireFormat,
-		Namespaces:    cfg.Namespaces,
+		Endings:    &syncactor.Endings{},
+		Router:     s.router,
+		Lister:     s.lists,
+		Access:     rules,
+		Sealer:     cfg.Sealer,
+		Stores:     stores,
+		Pages:      cfg.Pages,
+		OnDemand:   cfg.OnDemand,
+		Explainer:  s.explainer,
+		Records:    s.records,
+		Namespaces: cfg.Namespaces,
 	}
-	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules, RequireFormat: s.router.RequireFormat}
+	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules}
 	s.hub = watch.New(watch.Config{
 		Node:    cfg.Node,
 		Alone:   cfg.Peers == nil,

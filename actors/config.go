@@ -46,8 +46,6 @@ type Config struct {
 	Version string
 	// Records is the state store.
 	Records storage.RecordStore
-	// Formats tracks the cluster's record format. It may be nil.
-	Formats *record.Formats
 	// Rollbacks tracks state store rollbacks. It may be nil.
 	Rollbacks *record.Rollbacks
 	// Pages stores the plan and result pages of syncs. It defaults to Records.
@@ -282,7 +280,7 @@ func (c *Config) setTimes() {
 
 // recordStore returns the typed view of the state store.
 func (c *Config) recordStore() *record.Store {
-	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger, Formats: c.Formats, Rollbacks: c.Rollbacks, Role: c.role()}
+	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger, Rollbacks: c.Rollbacks, Role: c.role()}
 }
 
 func (c *Config) role() recordpb.Owner_Role {

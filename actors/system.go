@@ -81,7 +81,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	if err != nil {
 		return nil, err
 	}
-	clusterID, err := record.CheckCluster(ctx, cfg.Records)
+	clusterID, err := record.OpenCluster(ctx, cfg.Records)
 	if err != nil {
 		return nil, err
 	}

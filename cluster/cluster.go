@@ -216,18 +216,6 @@ func (c *Cluster) Addr() string { return c.addr }
 // Topology returns the latest topology. It includes the local node, unless [Cluster.Failed] reports an error.
 func (c *Cluster) Topology() Topology { return *c.topology.Load() }
 
-// VersionOf returns the version of the most recently started live node with the given name, or "" if there is none.
-// Unlike the topology, it includes a node that is still joining.
-func (c *Cluster) VersionOf(name string) string {
-	var newest instance
-	for _, other := range c.instances.others(c.id) {
-		if other.name == name && other.since.After(newest.since) {
-			newest = other
-		}
-	}
-	return newest.meta.Version
-}
-
 // Failed returns a channel that receives a *NameTakenError if another process with this node's name takes precedence in
 // the cluster. The caller must then stop this node, because the other process owns its records. At most one error is
 // sent.

@@ -16,14 +16,12 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/api"
 	"godwit/node/internal/attach"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/aws"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/transfer/errcode"
 )
 
 // testCommand is a command with settings of its own.
@@ -179,36 +177,5 @@ func TestCommandsUseTheirOwnUmaskLoginAndCAs(t *testing.T) {
 	wary := startCommand(t, dir, "wary", attach.Settings{Trust: attach.Trust{File: os.DevNull, Folders: trust.Folders}})
 	if got := wary.get("wary", front.URL, "file://"+filepath.Join(out, "wary")); got.GetError() == nil {
 		t.Errorf("the CA of another command was trusted: %v", got)
-	}
-}
-
-// A node of an earlier version would use its own settings.
-func TestNodeThatTakesNoSettingsIsRefused(t *testing.T) {
-	dir := t.TempDir()
-	lock, err := tryLock(filepath.Join(dir, lockFile))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = lock.Close() }()
-	socket, err := socketPath(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	listener, err := listenPrivate(socket)
-	if err != nil {
-		t.Fatal(err)
-	}
-	earlier := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", unary)
-		if r.URL.Path == api.AttachPath {
-			w.(http.Flusher).Flush()
-			<-r.Context().Done()
-		}
-	})}
-	go func() { _ = earlier.Serve(listener) }()
-	defer func() { _ = earlier.Close() }()
-	_, err = attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: nodetest.Logger(t)}, attach.Settings{}, attach.Secrets{})
-	if !errcode.Has(err, errcode.NodeOutdated) {
-		t.Errorf("attaching returned %v, want node.outdated", err)
 	}
 }

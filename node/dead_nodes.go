@@ -36,7 +36,7 @@ type deadNodes struct {
 	// cache.
 	versions []storage.Listed
 	// firstSeen records when this node first saw each dead incarnation. It stands in for the time of death if the lease
-	// does not record one, which happens if version 0.9.0 revoked the lease or the node died without shards.
+	// does not record one, which happens if the node died without shards.
 	firstSeen sync.Map
 }
 

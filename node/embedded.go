@@ -19,7 +19,6 @@ import (
 	"godwit/node/api"
 	"godwit/node/config"
 	"godwit/node/internal/attach"
-	"godwit/transfer/errcode"
 )
 
 // lockFile and socketFile are the names of the lock file and Unix socket in an embedded node's data folder.
@@ -161,7 +160,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 			return host(ctx, full, r, settings, secrets, socket)
 		}
 		a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets)
-		if err == nil || errors.Is(err, errOutdatedHolder) {
+		if err == nil || errors.Is(err, errors.New("node did not upgrade the connection")) {
 			return a, err
 		}
 		if err := retry.Sleep(ctx, pause); err != nil {
@@ -285,11 +284,6 @@ func join(ctx context.Context, socket string, settings attach.Settings, secrets 
 	return a, nil
 }
 
-// errOutdatedHolder is returned for a node that is too old to accept a command's settings. That node would use its own
-// settings instead.
-var errOutdatedHolder = errcode.Errorf(errcode.NodeOutdated,
-	"data folder is in use by a much older version of godwit: wait for it to exit, or choose another folder with --data-dir")
-
 // introduce connects to the node and sends this process's settings. It returns a function that answers the node's
 // queries on that connection until ctx is done or the node stops.
 func (a *Attachment) introduce(ctx context.Context, plain transport, settings attach.Settings, secrets attach.Secrets) (func(context.Context), error) {
@@ -300,7 +294,7 @@ func (a *Attachment) introduce(ctx context.Context, plain transport, settings at
 	context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = stream.Close() }))
 	conn, upgraded := stream.(io.ReadWriter)
 	if !upgraded {
-		return nil, errOutdatedHolder
+		return nil, errors.New("node did not upgrade the connection")
 	}
 	id, serve, err := attach.Introduce(conn, settings, secrets)
 	a.client.Transport = asCaller{plain, id}

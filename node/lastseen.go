@@ -24,7 +24,7 @@ const (
 type storeFacts struct {
 	Cluster, Node string
 	Lease         actors.LeasePosition
-	// Renewed is when Lease was written. It is zero in files from version 0.9.0.
+	// Renewed is when Lease was written.
 	Renewed time.Time
 	Revoked []record.Fingerprint
 	// Troubles maps member names to their current faults. It is read by Doctor and ignored when the node restarts.

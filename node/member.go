@@ -36,9 +36,9 @@ const (
 	// established is used to tell whether the cluster stayed up while this node was down. We assume that it did if
 	// another member has been running at least this much longer than this node.
 	established = 10 * time.Second
-	// wireVersion is the version of the protocol between nodes. It increases with the record format, and also whenever
-	// requests are added that the previous version cannot serve.
-	wireVersion = record.Format + 1
+	// wireVersion is the version of the protocol between nodes. Nodes that differ in it reject each other, so it
+	// increases only for a change that requires all nodes to stop together.
+	wireVersion = 2
 	// freePort is the listen address used if the default port is already taken. Other nodes read the actual port from
 	// this node's lease.
 	freePort = "127.0.0.1:0"
@@ -132,9 +132,6 @@ func withPort(configured string, listener net.Listener) string {
 func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 	switch kind {
 	case kindHello:
-		if refusal := m.refuseOutdated(ctx, from, body); refusal != nil {
-			return proto.Marshal(refusal)
-		}
 		return m.node.onHello(ctx, body)
 	case reach.KindEcho:
 		return m.paths.ServeEcho(from), nil
@@ -466,7 +463,7 @@ func (m *member) onTopology(t cluster.Topology) {
 func (m *member) publishTopology() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	t := m.paths.Mark(placement.MarkOutdated(m.gossiped))
+	t := m.paths.Mark(markOutdated(m.gossiped))
 	if m.topology != nil {
 		t.Version = m.topology.Version + 1
 	}

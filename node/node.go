@@ -116,8 +116,6 @@ type Node struct {
 	storeClient atomic.Pointer[statestore.Client]
 	// rollbacks is nil in CLI commands.
 	rollbacks *record.Rollbacks
-	// formats tracks the cluster's record format version. It is initialized together with records.
-	formats *record.Formats
 	// announce triggers a broadcast of this node's metadata if it is part of a cluster.
 	announce chan struct{}
 
@@ -448,9 +446,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		n.rollbacks.Records = records
 	}
 	n.roots.Records = records
-	n.formats = record.NewFormats(records, n.tell)
 	n.remotes.Records = &record.Store{
-		Formats: n.formats,
 		Records: records,
 		Sealer:  n.sealer,
 		Meter:   n.metrics,
@@ -467,7 +463,6 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Incarnation:      ulid.Make().String(),
 		Version:          n.cfg.Version,
 		Records:          records,
-		Formats:          n.formats,
 		Pages:            n.state.Pages(records),
 		StoreOverNetwork: n.state.Dir == "",
 		Backends:         n.backends,
@@ -549,7 +544,7 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 			clusterID, err = record.CheckCluster(ctx, n.records)
 		}
 		if err == nil && !n.role.foreground { // CLI commands load only their own records
-			err = n.checkFormat(ctx)
+			err = record.CheckFormat(ctx, n.records)
 		}
 		if err == nil {
 			err = n.checkKeys(ctx)

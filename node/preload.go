@@ -6,7 +6,6 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer"
 )
 
 // Preload builds the protobuf encoders that the first transfer needs, in the order of their use. Building them on
@@ -19,5 +18,5 @@ func Preload() {
 	} {
 		proto.Size(m)
 	}
-	record.TransferFormat(&transfer.State{})
+	record.EncodeView(&record.View{}, nil, false) // a download needs no sealer
 }

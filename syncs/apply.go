@@ -93,9 +93,6 @@ func (m *machine) handle(ev Event) *errcode.Error {
 func (m *machine) onRecovered(ev Recovered) {
 	m.Interrupted = m.Interrupted || (ev.OtherProcess && (m.OnDemand || ev.ByCommand))
 	m.checkInterruption()
-	if m.Submission.Time.IsZero() && !m.Outage.Since.IsZero() { // an older version left the sync waiting
-		m.noteStop()
-	}
 	// An interrupted sync's batches stopped along with its process, so treat them as already paused.
 	m.batchesPaused = m.Interrupted
 	m.counted = m.tally()

@@ -63,14 +63,6 @@ type eventWait struct {
 	tryAgain string
 }
 
-// AssumeEventsOpen marks the notifications of all known runs as undelivered. It is used for records that do not track
-// which ones are undelivered.
-func (s *State) AssumeEventsOpen() {
-	for _, run := range slices.Backward(s.Runs) {
-		s.openEvents(EventSeries{First: run.TaskID, Part: 1, NamesFiles: run.Counts.Arrived > 0})
-	}
-}
-
 // nextEvents returns the series that identifies the notifications that run has not created yet.
 func (s *State) nextEvents(run *Run) EventSeries {
 	return EventSeries{First: s.taskID(run, "task"), Part: run.Early.Parts + 1, NamesFiles: run.Counts.Arrived > 0}

@@ -177,8 +177,7 @@ func sameSettings(a, b *plan.Spec) bool {
 }
 
 // actsLike is like [plan.Spec.Equal], but treats [plan.LinksSkip] as equal to the default when both skip the same
-// symlinks. Responses show the default as SKIP, and older releases stored SKIP as the default, so neither may count as
-// a change.
+// symlinks. Responses show the default as SKIP, so a client that sends the settings back must not cause a change.
 func actsLike(s *plan.Spec, o plan.Spec) bool {
 	if !s.RemoveSourceDirs && cmp.Or(s.Links, plan.LinksSkip) == cmp.Or(o.Links, plan.LinksSkip) {
 		o.Links = s.Links

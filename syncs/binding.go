@@ -36,12 +36,6 @@ func PreviewGone(name string) *errcode.Error {
 	return errcode.Errorf(errcode.State, "dry run of %s expired or was replaced; run it again", namespace.Plain(name))
 }
 
-// IsBound reports whether an unfinished run is restricted to the changes shown by a dry run.
-func (s *State) IsBound() bool {
-	active := s.Active()
-	return s.QueuedBinding != nil || (active != nil && active.Binding != nil)
-}
-
 // bind applies a request's dry-run restriction, which may be nil, to the run about to be queued. The restriction also
 // applies to an unfinished run that the request resumes.
 func (m *machine) bind(b *plan.Binding) {

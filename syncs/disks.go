@@ -17,7 +17,7 @@ const maxDiskIndexes = 15
 
 // DiskIndex is a mirror's index for one destination disk.
 type DiskIndex struct {
-	// UUID is "" for disks without a UUID, and for an index created before release 0.8.0.
+	// UUID is "" if the disk's UUID is unknown.
 	UUID  string     `record:"uuid"`
 	Index plan.Table `record:"index"`
 }

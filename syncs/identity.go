@@ -69,10 +69,10 @@ func shortHash(text string) string {
 }
 
 // NameFor returns the unqualified name of the sync that a command should use for a normalized spec. known must hold the
-// existing syncs whose names start with [FamilyPrefix], plus any sync with the name that release 0.5.0 generated for
-// this spec. onDemand has the same meaning as in [Sync].
+// existing syncs whose names start with [FamilyPrefix], plus any sync with the name in the spec. onDemand has
+// the same meaning as in [Sync].
 func NameFor(s *plan.Spec, command string, known []*State, onDemand bool) string {
-	// A legacy name may refer to the sync that "godwit sync" created for these folders. A copy command must not reuse
+	// The name in the spec may refer to the sync that "godwit sync" created for these folders. A copy command must not reuse
 	// that sync, because it would replace the settings.
 	known = slices.DeleteFunc(slices.Clone(known), func(other *State) bool { return other.Spec.Unnamed() })
 	identity := identityOf(s)

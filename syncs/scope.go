@@ -48,13 +48,13 @@ func requestedScope(paths []string) (Scope, *errcode.Error) {
 func (s *Scope) setFiles(paths []string) {
 	slices.Sort(paths)
 	s.Files = slices.Compact(paths)
-	if IsLongScope(s.Files) {
+	if isLongScope(s.Files) {
 		s.LongList = plan.List{Files: s.Files}.Name()
 	}
 }
 
-// IsLongScope reports whether a run's paths are too long to store in the record.
-func IsLongScope(paths []string) bool { return plan.List{Files: paths}.Size()+len(paths) > maxScope }
+// isLongScope reports whether a run's paths are too long to store in the record.
+func isLongScope(paths []string) bool { return plan.List{Files: paths}.Size()+len(paths) > maxScope }
 
 // dropFiles clears the paths of a finished run.
 func (s *Scope) dropFiles() {
@@ -88,12 +88,6 @@ func (s Scope) restrict(spec *plan.Spec) {
 		spec.Delete = ""
 		spec.DeleteExcluded = false
 	}
-}
-
-// HasPartialRun reports whether any unfinished run is partial.
-func (s *State) HasPartialRun() bool {
-	active := s.Active()
-	return (s.Queued && s.QueuedScope.Partial) || (active != nil && active.Partial) || (s.Previewing() && s.Preview.Run.Partial)
 }
 
 // onRunRequest handles a [RequestRun], which does not unpause the sync. A request for specific paths is assumed to come

@@ -44,24 +44,28 @@ func (m *machine) limitRun(spec *plan.Spec) {
 	}
 }
 
-// noteStop is called when the sync stops and will continue later. It marks the sync as delayed and resumed, which
-// protects files written in the meantime; see [plan.Submission].
-func (m *machine) noteStop() {
-	order := m.Submission
+// noteStop is called when the sync stops and will continue later.
+func (m *machine) noteStop() { m.setSubmission(m.SubmissionAfterStop()) }
+
+// SubmissionAfterStop returns the sync's submission, marked as delayed and resumed. That protects the files that are
+// written while the sync is stopped; see [plan.Submission].
+func (s *State) SubmissionAfterStop() plan.Submission {
+	order := s.Submission
 	order.Delayed = true
 	order.Resumed = true
 	if order.Time.IsZero() {
-		order.Time = m.unrecordedSubmitTime()
-		order.FirstRun = max(m.newest(), 1)
+		order.Time = s.unfinishedSince()
+		order.FirstRun = max(s.newest(), 1)
 	}
-	m.setSubmission(order)
+	return order
 }
 
-// unrecordedSubmitTime estimates the submission time for a record from an earlier version, which did not store it.
-func (m *machine) unrecordedSubmitTime() time.Time {
-	at := earliest(m.Updated, m.Outage.Since)
-	for _, run := range m.History() {
-		if run.Status.Ended() && run.RepeatedBy == 0 && run.Number != m.Last().Earlier.Number {
+// unfinishedSince returns when the unfinished runs began. It is the submission time of a sync that no user has asked to
+// run, such as a scheduled one.
+func (s *State) unfinishedSince() time.Time {
+	at := earliest(s.Updated, s.Outage.Since)
+	for _, run := range s.History() {
+		if run.Status.Ended() && run.RepeatedBy == 0 && run.Number != s.Last().Earlier.Number {
 			break
 		}
 		at = earliest(at, run.Started)

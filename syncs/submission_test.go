@@ -28,11 +28,6 @@ func TestOrderOfASync(t *testing.T) {
 		w.sync.OnDemand = true
 		crash(w)
 	}
-	forgotten := func(w *simulation) { // as an earlier version stores it
-		outage(w)
-		w.record.Submission = plan.Submission{}
-		w.crash()
-	}
 	spec := settings()
 	for name, c := range map[string]struct {
 		happens                  func(*simulation)
@@ -40,7 +35,6 @@ func TestOrderOfASync(t *testing.T) {
 		waited, resumed, renewed bool
 	}{
 		"an outage":                        {happens: outage, waited: true, resumed: true},
-		"an outage of an earlier version":  {happens: forgotten, waited: true, resumed: true},
 		"resuming in an outage":            {happens: outage, then: syncs.Resume{}, waited: true, resumed: true},
 		"some paths during an outage":      {happens: outage, then: syncs.RequestRun{Files: []string{"a"}}, waited: true, resumed: true},
 		"an automatic run":                 {happens: crash, then: syncs.RequestRun{KeepSubmission: true}, waited: true, resumed: true},

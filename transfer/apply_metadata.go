@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"cmp"
 	"time"
 
 	"godwit/transfer/content"
@@ -30,10 +29,7 @@ func (s *State) keptMetadata(ev *Opened) content.Metadata {
 // the destination is an object. For a file, it does so only if RemoteTime is set.
 func (s *State) ResultMetadata() content.Metadata {
 	m := s.Gen.Metadata
-	switch {
-	case s.Spec.RemoteTime:
-		m.ModTime = cmp.Or(m.ModTime, s.Gen.Validator.Modified()) // records from earlier versions have no metadata
-	case !s.Spec.Destination.Scheme().HasBuckets():
+	if !s.Spec.RemoteTime && !s.Spec.Destination.Scheme().HasBuckets() {
 		m.ModTime = time.Time{}
 	}
 	return m

@@ -20,9 +20,8 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.Gen.Upload == (UploadRef{}) && !m.uploads() && !m.Phase.Terminal() && m.Phase != PhaseIdle && !m.Delivered {
 		m.MaybeBegun = true
 	}
-	// Mark the transfer as delayed if it is being paused or was in an outage. A failover alone does not count as a
-	// delay. Outages is checked because state saved by earlier versions has no other indication of a delay.
-	if !m.Phase.Terminal() && (ev.Hold || m.Outages > 0) {
+	// Mark the transfer as delayed if it is being paused. A failover alone does not count as a delay.
+	if !m.Phase.Terminal() && ev.Hold {
 		m.noteWait()
 	}
 	if m.interrupted() {
@@ -256,7 +255,7 @@ func (m *machine) onSameContent(ev Opened) {
 			m.Gen.Warning = ev.Warning
 		}
 		m.Gen.Validator.Revision = ev.Validator.Revision
-		m.Gen.Metadata = m.keptMetadata(&ev) // missing in records from earlier versions
+		m.Gen.Metadata = m.keptMetadata(&ev) // it can change while the content stays the same
 		m.fetchOrBegin()
 	case !m.askedWhole() && !m.hasFailedTooOften():
 		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "server ignored the range request and sent the whole file"), m.Spec.Retries)

@@ -64,16 +64,6 @@ func TestPlannedTransferIsOrderedForItsStart(t *testing.T) {
 	}
 }
 
-func TestOutageInAnEarlierVersionCountsAsAWait(t *testing.T) {
-	r := newOverwritingRun(t)
-	r.Phase = PhaseQueued
-	r.Outages = 3
-	r.apply(Recovered{})
-	if order := r.Submission(); !order.Delayed || !order.Time.Equal(r.Created) {
-		t.Errorf("the order is %+v", order)
-	}
-}
-
 func TestCommandThatIsRepeatedDuringTheLookCounts(t *testing.T) {
 	for _, phase := range []Phase{PhaseRunning, PhaseCompleting} {
 		for _, repeated := range []bool{false, true} {

@@ -151,7 +151,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	if end.Phase == transfer.PhaseCompleted && !end.Skipped {
 		c.Entry.Unrecorded = true
 	}
-	if unusable := batch.CheckResult(end, c.Entry.Source); unusable != nil {
+	if unusable := batch.CheckResult(end); unusable != nil {
 		c.Entry.Fail(unusable)
 		return nil
 	}

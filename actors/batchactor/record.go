@@ -45,7 +45,6 @@ func decodeRecord(at record.Address, m *recordpb.Batch, sealer record.Sealer) (b
 // updateRecord copies the batch's mutable fields into m.
 func updateRecord(m *recordpb.Batch, r *batch.Record) {
 	m.Sealed = r.Sealed
-	m.MinFormat = record.SyncFormat(r.Spec)
 	m.Created = record.Timestamp(r.Created)
 	m.Paused = r.Paused
 	m.Canceled = r.Canceled

@@ -81,11 +81,7 @@ func (a *aggregator) Load(ctx actor.Context, body []byte) error {
 	}
 	a.state = state
 	a.recorded = state.Phase
-	a.joined = &joinedMembers{
-		pages:     a.body.GetMemberPages(),
-		recent:    a.body.GetMembers(),
-		inMarkers: !a.body.GetSealedMembers(),
-	}
+	a.joined = &joinedMembers{pages: a.body.GetMemberPages(), recent: a.body.GetMembers()}
 	if a.state.Phase == completion.PhaseEnabled { // the outcome is recomputed
 		a.state.Unsuccessful = nil
 	}
@@ -217,12 +213,12 @@ func (a *aggregator) Encode() (proto.Message, error) {
 	if a.state.Phase == completion.PhaseOpen || a.state.MembersUnread {
 		a.body.Members = a.joined.recent
 		a.body.MemberPages = a.joined.pages
-		a.body.SealedMembers = !a.joined.inMarkers
+		a.body.SealedMembers = true
 	} else {
 		record.EncodeMembers(a.body, &a.state)
 	}
 	if a.state.Phase.Undecided() {
-		a.body.MemberPhases = nil // an older release would compute the outcome from stale phases
+		a.body.MemberPhases = nil // a member can still be retried, so the next owner must ask again
 	}
 	return a.body, record.EncodeCompletion(a.body, &a.state, a.cfg.Records.Sealer)
 }
@@ -230,8 +226,6 @@ func (a *aggregator) Encode() (proto.Message, error) {
 // OnResult handles a message from one of the actor's goroutines or timers.
 func (a *aggregator) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
-	case *membersRead:
-		a.onMembersRead(msg)
 	case *pageWritten:
 		a.Pending = append([]any{entity.Save{}, msg}, a.Pending...)
 	case *pageSaved:

@@ -19,9 +19,6 @@ type joinedMembers struct {
 	pages []string
 	// recent lists the members that are not in a page yet, in join order.
 	recent []string
-	// inMarkers is set for a group created by an older version, which stored each member in a small record of its own
-	// (a marker) instead of listing the members in the group's record.
-	inMarkers bool
 }
 
 type (
@@ -38,9 +35,8 @@ type (
 	pageWritten struct{ page *pageSaved }
 	// pageLost reports that a page of members could not be read back after it was written. Those members stay in the
 	// group's record until another member joins.
-	pageLost    struct{}
-	membersRead struct{ ids []string }
-	// removePages deletes the group's separately stored member pages and per-member marker records.
+	pageLost struct{}
+	// removePages deletes the group's separately stored members.
 	removePages  struct{}
 	pagesRemoved struct{}
 )
@@ -84,33 +80,17 @@ func (a *aggregator) onPageSaved(msg *pageSaved) {
 // readMembers reads the members that are not in the group's own record.
 func (a *aggregator) readMembers(ctx actor.Context) {
 	pages := a.joined.pages
-	inMarkers := a.joined.inMarkers
 	a.Go(ctx, func(c context.Context) any {
-		if inMarkers {
-			ids, err := a.cfg.Records.ReadMarkers(c, a.At.ID)
-			if err != nil {
-				return nil
-			}
-			return &membersRead{ids}
-		}
 		ids, err := a.cfg.Records.ReadPages(c, a.At.ID, pages)
 		if err != nil {
 			return nil // the read is retried later
 		}
-		return &membersRead{ids}
+		return &completionEvent{completion.MembersRead{IDs: ids}}
 	})
 }
 
-func (a *aggregator) onMembersRead(msg *membersRead) {
-	if a.joined.inMarkers {
-		a.joined.recent = msg.ids
-		a.joined.inMarkers = false
-	}
-	a.report(completion.MembersRead{IDs: msg.ids})
-}
-
-// removePages deletes the group's member pages and per-member marker records, retrying until it succeeds. Pending
-// effects wait for the deletion.
+// removePages deletes the group's separately stored members, retrying until it succeeds. Pending effects wait for the
+// deletion.
 func (a *aggregator) removePages(ctx actor.Context) {
 	a.Await(ctx, func(c context.Context) any {
 		remove := func() error { return a.cfg.Records.RemoveMembers(c, a.At.ID) }

@@ -18,28 +18,46 @@ import (
 // CheckCluster returns the cluster ID, creating the cluster record if the store is new. It rejects a store that has a
 // different number of shards or is being restored.
 func CheckCluster(ctx context.Context, store storage.RecordStore) (string, error) {
+	c, err := checkCluster(ctx, store)
+	return c.GetId(), err
+}
+
+// OpenCluster is like CheckCluster, but for a node that is about to write records. It raises the store's format.
+func OpenCluster(ctx context.Context, store storage.RecordStore) (string, error) {
+	c, err := checkCluster(ctx, store)
+	if err != nil || c.GetFormat() >= Format {
+		return c.GetId(), err
+	}
+	// A full store must still open, so that users can remove jobs. The next start tries again.
+	if err := raiseFormat(ctx, store); err != nil && storage.KindOf(err) != storage.ErrFull {
+		return "", backend.StoreError(err)
+	}
+	return c.GetId(), nil
+}
+
+func checkCluster(ctx context.Context, store storage.RecordStore) (*recordpb.Cluster, error) {
 	rec, err := store.Get(ctx, ClusterKey)
 	if storage.KindOf(err) == storage.ErrNotFound {
 		rec.Body, err = createCluster(ctx, store)
 	}
 	if err != nil {
-		return "", backend.StoreError(err)
+		return nil, backend.StoreError(err)
 	}
-	var c recordpb.Cluster
-	if err := proto.Unmarshal(rec.Body, &c); err != nil {
-		return "", errcode.Errorf(errcode.StoreCorrupt, "cannot decode record %q", ClusterKey)
+	c := &recordpb.Cluster{}
+	if err := proto.Unmarshal(rec.Body, c); err != nil {
+		return nil, errcode.Errorf(errcode.StoreCorrupt, "cannot decode record %q", ClusterKey)
 	}
 	if c.Restoring {
-		return "", errcode.Errorf(errcode.StoreInvalid, "backup restore in progress; if 'godwit state import' was interrupted, rerun it with --replace")
+		return nil, errcode.Errorf(errcode.StoreInvalid, "backup restore in progress; if 'godwit state import' was interrupted, rerun it with --replace")
 	}
 	if c.Shards != Shards {
-		return "", errcode.Errorf(errcode.StoreInvalid, "state store has %d shards, but this version requires %d", c.Shards, Shards)
+		return nil, errcode.Errorf(errcode.StoreInvalid, "state store has %d shards, but this version requires %d", c.Shards, Shards)
 	}
-	return c.GetId(), nil
+	return c, nil
 }
 
 func createCluster(ctx context.Context, store storage.RecordStore) ([]byte, error) {
-	body, err := proto.Marshal(&recordpb.Cluster{Id: NewNonce(), Shards: Shards, CreateTime: timestamppb.Now()})
+	body, err := proto.Marshal(&recordpb.Cluster{Id: NewNonce(), Shards: Shards, Format: Format, CreateTime: timestamppb.Now()})
 	if err != nil {
 		return nil, fmt.Errorf("encode cluster record: %w", err)
 	}

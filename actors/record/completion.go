@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/record/upgrade"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/completion"
@@ -18,7 +19,6 @@ import (
 // preserved.
 func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer Sealer) error {
 	EncodePublicCompletion(b, s)
-	b.MinFormat = CompletionFormat(&s.Spec)
 	b.Inherited = nil
 	if len(s.Inherited) > 0 {
 		for _, id := range retriedIDs(b) {
@@ -74,31 +74,10 @@ func EncodeMembers(b *recordpb.CompletionGroup, s *completion.State) {
 	}
 }
 
-// memberPhase returns the phase of a completion group's i-th member. Older versions did not store the phases, so for
-// their records it is inferred from the group's counts. If such a group has both failed and canceled members, all of
-// them are reported as failed.
-func memberPhase(b *recordpb.CompletionGroup, i int) transfer.Phase {
-	phases := b.GetMemberPhases()
-	_, unsuccessful := slices.BinarySearch(b.GetUnsuccessful(), uint32(i))
-	switch {
-	case i < len(phases) && int(phases[i]) < len(memberPhases):
-		return memberPhases[phases[i]]
-	case completion.Phase(b.GetPhase()).Undecided():
-		return ""
-	case !unsuccessful:
-		return transfer.PhaseCompleted
-	case int(b.GetFailed()+b.GetCanceled()) < len(b.GetUnsuccessful()): // the quorum was reached early
-		return ""
-	case b.GetFailed() == 0:
-		return transfer.PhaseCanceled
-	}
-	return transfer.PhaseFailed
-}
-
 // DecodeCompletion is the inverse of EncodeCompletion.
 func DecodeCompletion(b *recordpb.CompletionGroup, sealer Sealer) (completion.State, error) {
 	s := DecodePublicCompletion(b)
-	if ids := retriedIDs(b); len(ids) > 0 && len(ids) == len(b.GetInherited()) { // an earlier version may drop members
+	if ids := retriedIDs(b); len(ids) > 0 && len(ids) == len(b.GetInherited()) {
 		s.Inherited = map[string]bool{}
 		for i, id := range ids {
 			s.Inherited[id] = b.GetInherited()[i]
@@ -118,9 +97,13 @@ func DecodeCompletion(b *recordpb.CompletionGroup, sealer Sealer) (completion.St
 func DecodePublicCompletion(b *recordpb.CompletionGroup) completion.State {
 	s := completionFields.Value(b)
 	s.Members = make(map[string]transfer.Phase, len(b.GetMembers()))
-	s.MembersUnread = !b.GetSealedMembers() || len(b.GetMemberPages()) > 0
+	s.MembersUnread = len(b.GetMemberPages()) > 0
+	phases := upgrade.MemberPhases(b)
 	for i, id := range b.GetMembers() {
-		s.Members[id] = memberPhase(b, i)
+		s.Members[id] = ""
+		if i < len(phases) && int(phases[i]) < len(memberPhases) {
+			s.Members[id] = memberPhases[phases[i]]
+		}
 	}
 	for _, i := range b.GetUnsuccessful() {
 		if members := b.GetMembers(); int(i) < len(members) {
@@ -144,8 +127,7 @@ func SameCompletion(a, b *completion.Spec) bool {
 
 // SealTask encrypts a task spec, binding the ciphertext to its record's key.
 func SealTask(t *task.Spec, key string, sealer Sealer) ([]byte, error) {
-	m := encodeTaskSpec(t)
-	plain, err := marshalTemplate(m, m.GetTemplate())
+	plain, err := proto.Marshal(encodeTaskSpec(t))
 	if err != nil {
 		return nil, fmt.Errorf("encode task for %s: %w", key, err)
 	}
@@ -159,7 +141,7 @@ func OpenTask(sealed []byte, key string, sealer Sealer) (*task.Spec, error) {
 		return nil, fmt.Errorf("decrypt task for %s (check that all nodes use the same secrets key): %w", key, err)
 	}
 	b := &recordpb.TaskSpec{}
-	if err := unmarshalTemplate(plain, b); err != nil {
+	if err := proto.Unmarshal(upgrade.Sealed(plain), b); err != nil {
 		return nil, errors.New("cannot decode task for " + key)
 	}
 	return decodeTaskSpec(b), nil

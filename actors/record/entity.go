@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/record/upgrade"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer/errcode"
@@ -38,7 +39,12 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 	} else if r.Body, err = r.open(rec); err != nil {
 		return nil, Unreadable(at, err)
 	}
-	w.Formats.found(ctx, rec)
+	if at.Kind == KindCompletion {
+		list := func(after string) ([]string, error) { return w.Records.List(ctx, memberFolder(at.ID), after, ListPage) }
+		if r.Body, err = upgrade.Members(r.Body, ListPage, list); err != nil {
+			return nil, readError(r.Key, err)
+		}
+	}
 	return r, nil
 }
 
@@ -52,5 +58,5 @@ func (r *Entity) Encode(body proto.Message, self *recordpb.Owner) ([]byte, *reco
 	if owner := r.Envelope.GetOwner(); owner.GetNode() != self.GetNode() || owner.GetIncarnation() != self.GetIncarnation() {
 		epoch++
 	}
-	return r.enclose(body, formatOf(body), self, epoch)
+	return r.enclose(body, self, epoch)
 }

@@ -2,123 +2,135 @@ package record
 
 import (
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/syncs"
-	"godwit/syncs/filter"
+	"godwit/storage"
+	"godwit/storage/storagetest"
 	"godwit/syncs/plan"
 	"godwit/transfer"
-	"godwit/transfer/namespace"
-	"godwit/transfer/place"
+	"godwit/transfer/errcode"
 	"godwit/transfer/request"
+	"godwit/transfer/task"
 	"godwit/transfer/warm"
 )
 
-// Readers of formats 1 and 2 cannot compute a SHA-384.
-func TestFormatOfDeclaredChecksums(t *testing.T) {
-	for declared, want := range map[string]uint32{"": 1, "sha512:00": 1, "sha384:00": 3} {
-		if got := formatOf(&recordpb.Transfer{Spec: &recordpb.Spec{DeclaredChecksum: declared}}); got != want {
-			t.Errorf("%q: format %d, want %d", declared, got, want)
-		}
-	}
-}
-
-// Readers of format 3 would run a transfer without its rate schedule.
-func TestFormatOfRateSchedule(t *testing.T) {
-	if got := formatOf(&recordpb.Transfer{Spec: &recordpb.Spec{LimitRateSchedule: "08:00,1M"}}); got != 4 {
-		t.Errorf("format %d", got)
-	}
-}
-
-// Readers of format 4 would ignore these options, and send a password as Basic or replace a newer file.
-func TestFormatOfIgnorableOptions(t *testing.T) {
+func TestEveryRecordHasTheCurrentFormat(t *testing.T) {
 	owner := &recordpb.Owner{Node: "n1"}
-	digest := place.End{Network: place.Network{DigestOnly: true}}
-	for name, c := range map[string]struct {
-		spec           plan.Spec
-		transfer, sync uint32
-	}{
-		"none":        {plan.Spec{}, 1, 4},
-		"update":      {plan.Spec{Options: plan.Options{Update: true}}, 1, 5},
-		"feed":        {plan.Spec{Options: plan.Options{Outbox: true, KeepRuns: 1}}, 1, 11},
-		"folder":      {plan.Spec{Filter: filter.Filter{Files: []string{"a/"}}}, 1, 5},
-		"no metadata": {plan.Spec{Template: request.Spec{NoMetadata: true}}, 5, 5},
-		"azure":       {plan.Spec{Options: plan.Options{Update: true}, Template: request.Spec{Source: place.EndAt("az://c/")}}, 7, 7},
-		"digest":      {plan.Spec{Template: request.Spec{Source: digest}}, 5, 5},
-		"name later":  {plan.Spec{Template: request.Spec{NameLater: true}}, 12, 12},
-		"follow all":  {plan.Spec{Links: plan.LinksFollowAll, Options: plan.Options{Outbox: true}}, 1, 13},
-		"follow":      {plan.Spec{Links: plan.LinksFollow, Template: request.Spec{Source: place.EndAt("ftp://h/")}}, 1, 13},
-		"perms":       {plan.Spec{Perms: true, Template: request.Spec{Source: place.EndAt("sftp://h/")}}, 1, 13},
-	} {
-		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: c.spec.Template}, owner, 1, testSealer{})
-		if err != nil || env.GetFormat() != c.transfer {
-			t.Errorf("%s: the transfer has format %d, %v", name, env.GetFormat(), err)
-		}
-		asked := transfer.State{Spec: c.spec.Template}
-		asked.Spec.ID = "a"
-		sent, _ := EncodeNew(&asked, testSealer{})
-		secret, _ := testSealer{}.Open(TransferKey("a"), sent.GetSealed())
-		_, err = DecodeNew(sent, testSealer{})
-		if readable := proto.Unmarshal(secret, &recordpb.Secret{}) == nil; err != nil || readable != (c.transfer < 5) {
-			t.Errorf("%s: the request is readable for older versions: %v, %v", name, readable, err)
-		}
-		for _, body := range []proto.Message{
-			EncodeSync(&syncs.State{Spec: c.spec}, syncs.Sealed{}),
-			EncodeSync(&syncs.State{Preview: &syncs.Preview{Spec: c.spec}}, syncs.Sealed{}),
-			&recordpb.Batch{MinFormat: SyncFormat(&c.spec)},
-		} {
-			r := &Entity{stored: stored{Key: Address{KindSync, namespace.Qualify("ml", "a")}.Key(), Envelope: &recordpb.Envelope{}}}
-			if _, env, err := r.Encode(body, owner); err != nil || env.GetFormat() != c.sync {
-				t.Errorf("%s: %T has format %d, %v", name, body, env.GetFormat(), err)
-			}
-		}
-		sealed, _ := SealSync(&c.spec, "key", testSealer{})
-		plain, _ := testSealer{}.Open("key", sealed)
-		if readable := proto.Unmarshal(plain, &recordpb.SyncSpec{}) == nil; readable != (c.sync == 4) {
-			t.Errorf("%s: readable for older versions: %v", name, readable)
-		}
-		opened, err := OpenSync(sealed, "key", testSealer{})
-		if err != nil || opened.Options != c.spec.Options || SyncFormat(opened) != SyncFormat(&c.spec) {
-			t.Errorf("%s: opened as %+v, %v", name, opened, err)
+	if _, env, err := NewTransfer("a").Encode(&transfer.State{}, owner, 1, testSealer{}); err != nil || env.GetFormat() != Format {
+		t.Errorf("transfer: format %d, %v", env.GetFormat(), err)
+	}
+	for _, kind := range []Kind{KindCompletion, KindGroup, KindTask, KindSync, KindBatch} {
+		r := &Entity{stored: stored{Key: Address{kind, "a"}.Key(), Envelope: &recordpb.Envelope{Format: 1}}}
+		if _, env, err := r.Encode(NewBody(kind), owner); err != nil || env.GetFormat() != Format {
+			t.Errorf("%s: format %d, %v", kind.Noun(), env.GetFormat(), err)
 		}
 	}
 }
 
-// Readers of format 3 would fail a transfer with a scheme that they do not know.
-func TestFormatOfSchemes(t *testing.T) {
-	for _, c := range []struct {
-		spec request.Spec
-		want uint32
+func TestFormatOfTheStore(t *testing.T) {
+	for _, tc := range []struct {
+		stored, want uint32
+		refused      bool
 	}{
-		{request.Spec{Source: place.EndAt("https://h/f"), Destination: place.EndAt("file:///f")}, 1},
-		{request.Spec{Source: place.EndAt("webdav://h/f"), Destination: place.EndAt("file:///f")}, 4},
-		{request.Spec{Direction: request.Upload, Source: place.EndAt("file:///f"), Destination: place.EndAt("webdavs://h/f")}, 4},
+		{0, Format, false},
+		{Format - 1, Format, false},
+		{Format, Format, false},
+		{NewestFormat, NewestFormat, false},
+		{NewestFormat + 1, NewestFormat + 1, true},
 	} {
-		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: c.spec}, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
-		if err != nil || env.GetFormat() != c.want {
-			t.Errorf("%s to %s: format %d, %v", c.spec.Source.URL(), c.spec.Destination.URL(), env.GetFormat(), err)
+		store := storagetest.NewMemory()
+		body, _ := proto.Marshal(&recordpb.Cluster{Id: "c1", Shards: Shards, Format: tc.stored})
+		if _, err := store.Create(t.Context(), ClusterKey, body); err != nil {
+			t.Fatal(err)
+		}
+		if err := CheckFormat(t.Context(), store); errcode.Has(err, errcode.NodeOutdated) != tc.refused {
+			t.Errorf("format %d: CheckFormat = %v, want a refusal: %t", tc.stored, err, tc.refused)
+		}
+		if got := formatAfterOpening(t, store); got != tc.want {
+			t.Errorf("a store of format %d has format %d after it was opened, want %d", tc.stored, got, tc.want)
+		}
+	}
+	if got := formatAfterOpening(t, storagetest.NewMemory()); got != Format {
+		t.Errorf("a new store has format %d, want %d", got, Format)
+	}
+}
+
+func formatAfterOpening(t *testing.T, store storage.RecordStore) uint32 {
+	t.Helper()
+	if id, err := OpenCluster(t.Context(), store); err != nil || id == "" {
+		t.Fatalf("OpenCluster = %q, %v", id, err)
+	}
+	cluster, _, err := readCluster(t.Context(), store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cluster.GetFormat()
+}
+
+func TestRecordsAreUpgradedWhenDecoded(t *testing.T) {
+	stored := NewTransfer("a")
+	if _, _, err := stored.Encode(&transfer.State{Phase: transfer.PhaseQueued, Outages: 1}, &recordpb.Owner{}, 1, testSealer{}); err != nil {
+		t.Fatal(err)
+	}
+	if !stored.State().Delayed || !stored.View().State.Delayed {
+		t.Error("a transfer with an outage has not waited")
+	}
+
+	sealed, _ := SealSync(&plan.Spec{Name: "s"}, Address{KindSync, "s"}.Key(), testSealer{})
+	sync, err := DecodeSync(&recordpb.Sync{Id: "s", Sealed: sealed, Queued: true}, testSealer{})
+	if err != nil || sync.QueuedRun != 1 {
+		t.Errorf("the sync is %+v, %v; want the queued run 1", sync, err)
+	}
+
+	running := &warm.State{Spec: warm.Spec{Name: "w", Every: time.Hour}, Running: true, Started: time.Unix(1e9, 0)}
+	body, _ := SealWarmSet(running, &recordpb.WarmState{}, testSealer{})
+	if set, err := OpenWarmSet(body, "w", &recordpb.WarmState{}, testSealer{}); err != nil || set.Next.IsZero() {
+		t.Errorf("the warm set's next run is at %v, %v", set.Next, err)
+	}
+}
+
+func TestSealedSettingsMayStartWithZeros(t *testing.T) {
+	template := request.Spec{NoMetadata: true}
+	for _, zeros := range []string{"", "\x00", "\x00\x00"} {
+		seal := func(key string, m proto.Message) []byte {
+			plain, _ := proto.MarshalOptions{}.MarshalAppend([]byte(zeros), m)
+			sealed, _ := testSealer{}.Seal(key, plain)
+			return sealed
+		}
+		sync, err := OpenSync(seal("key", encodeSyncSpec(&plan.Spec{Template: template})), "key", testSealer{})
+		if err != nil || !sync.Template.NoMetadata {
+			t.Errorf("%q: sync %+v, %v", zeros, sync, err)
+		}
+		submit, err := OpenTask(seal("key", encodeTaskSpec(&task.Spec{Template: &template})), "key", testSealer{})
+		if err != nil || !submit.Template.NoMetadata {
+			t.Errorf("%q: task %+v, %v", zeros, submit, err)
+		}
+		body := &recordpb.WarmSet{Sealed: seal(WarmPrefix+"w", &recordpb.WarmState{Download: encodeSpec(nil, &template)})}
+		set, err := OpenWarmSet(body, "w", &recordpb.WarmState{}, testSealer{})
+		if err != nil || !set.Spec.Download.NoMetadata {
+			t.Errorf("%q: warm set %+v, %v", zeros, set, err)
+		}
+		sent := &recordpb.Transfer{Id: "a", Sealed: seal(TransferKey("a"), &recordpb.Secret{Source: "https://h/f"})}
+		created, err := DecodeNew(sent, testSealer{})
+		if err != nil || created.Spec.Source.URL() != "https://h/f" {
+			t.Errorf("%q: transfer from %q, %v", zeros, created.Spec.Source.URL(), err)
 		}
 	}
 }
 
-// Readers of format 3 would run the records of a namespace with the rights of the node.
-func TestFormatOfNamespaces(t *testing.T) {
-	owner := &recordpb.Owner{Node: "n1"}
-	for id, want := range map[string]uint32{"a": 1, namespace.Qualify("ml", "a"): 4} {
-		_, env, err := NewTransfer(id).Encode(&transfer.State{Spec: request.Spec{ID: id}}, owner, 1, testSealer{})
-		if err != nil || env.GetFormat() != want {
-			t.Errorf("transfer %s: format %d, %v", id, env.GetFormat(), err)
-		}
-		task := &Entity{stored: stored{Key: Address{KindTask, id}.Key(), Envelope: &recordpb.Envelope{}}}
-		if _, env, err = task.Encode(&recordpb.Task{Id: id}, owner); err != nil || env.GetFormat() != want {
-			t.Errorf("task %s: format %d, %v", id, env.GetFormat(), err)
-		}
-		set, err := SealWarmSet(&warm.State{Spec: warm.Spec{Name: id}}, &recordpb.WarmState{}, testSealer{})
-		plain, openErr := testSealer{}.Open(WarmPrefix+id, set.GetSealed())
-		if readable := proto.Unmarshal(plain, &recordpb.WarmState{}) == nil; err != nil || openErr != nil || readable != (want == 1) {
-			t.Errorf("warm set %s: readable for older versions: %v, %v, %v", id, readable, err, openErr)
+// A warm set has no envelope whose format would stop a reader.
+func TestWarmSetIsUnreadableForTheFirstReleases(t *testing.T) {
+	set, err := SealWarmSet(&warm.State{Spec: warm.Spec{Name: "w"}}, &recordpb.WarmState{}, testSealer{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	plain, _ := testSealer{}.Open(WarmPrefix+"w", set.GetSealed())
+	for skipped := range 2 { // 0.3.0 skips one zero byte
+		if proto.Unmarshal(plain[skipped:], &recordpb.WarmState{}) == nil {
+			t.Errorf("the settings can be decoded after %d bytes", skipped)
 		}
 	}
 }

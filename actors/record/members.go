@@ -15,11 +15,8 @@ import (
 // An open completion group's record lists only its most recent members. Earlier members are stored in pages, so that
 // adding a member does not rewrite all of them. A page is a record with one member per line. Pages that the group's
 // record does not reference are ignored; they are left behind by writers that crashed or lost ownership of the group.
-//
-// Older versions instead store one marker per member, named after the member.
 
-// memberFolder returns the key prefix for the records that list a completion group's members: pages of IDs and
-// per-member markers.
+// memberFolder returns the key prefix for the records that list a completion group's members.
 func memberFolder(completion string) string { return MemberPrefix + completion + "/" }
 
 // AddPage writes a record that lists some of a completion group's members, and returns its name. It retries until it
@@ -51,25 +48,6 @@ func (w *Store) ReadPages(ctx context.Context, completion string, names []string
 		members = append(members, strings.Split(string(rec.Body), "\n")...)
 	}
 	return members, nil
-}
-
-// ReadMarkers returns the members of a completion group that are stored as individual marker records. It fails only
-// when ctx is done.
-func (w *Store) ReadMarkers(ctx context.Context, completion string) ([]string, error) {
-	var members []string
-	for after := ""; ; {
-		keys, err := w.List(ctx, memberFolder(completion), after)
-		if err != nil {
-			return nil, err
-		}
-		for _, key := range keys {
-			members = append(members, IDOfKey(key))
-		}
-		if len(keys) < ListPage {
-			return members, nil
-		}
-		after = keys[len(keys)-1]
-	}
 }
 
 func removedMemberKey(completion, id string) string {
@@ -117,8 +95,7 @@ func (w *Store) CopyRemovedMember(ctx context.Context, parent, retry, id string)
 	return w.SaveRemovedMember(ctx, retry, member)
 }
 
-// RemoveMembers deletes all of a completion group's separate member records: pages of IDs, per-member markers and saved
-// views.
+// RemoveMembers deletes all of a completion group's separate member records, such as pages of IDs and saved views.
 func (w *Store) RemoveMembers(ctx context.Context, completion string) error {
 	for {
 		keys, err := w.Records.List(ctx, memberFolder(completion), "", ListPage)

@@ -1,11 +1,9 @@
 package record
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -162,43 +160,4 @@ func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) 
 		}
 	}
 	return proto.Marshal(m)
-}
-
-// hasAccount reports whether a spec has a source or destination account. Older versions would ignore it and use their
-// own server and credentials.
-func hasAccount(m *recordpb.Spec) bool {
-	return m.GetSourceAccount() != nil || m.GetDestinationAccount() != nil
-}
-
-// hasNewOption reports whether a spec uses an option that older versions do not know and that would be unsafe for them
-// to ignore.
-func hasNewOption(m *recordpb.Spec) bool {
-	return hasAccount(m) || m.GetLimitRateSchedule() != "" || m.GetTotalRate() != "" || m.GetIgnoreSize() ||
-		m.GetMinFormat() != 0
-}
-
-// accountMark is prepended to an encoded message if its transfer template has an option that must not be ignored (see
-// hasNewOption). No valid message begins with this byte, so older versions reject the message instead of ignoring the
-// option.
-const accountMark = "\x00"
-
-// formatMark is a prefix that makes a message undecodable even for versions that support format 4. It is accountMark
-// twice: those versions strip one mark and then fail on the second.
-const formatMark = accountMark + accountMark
-
-// marshalTemplate encodes a message that contains the given transfer templates, any of which may be nil.
-func marshalTemplate(m proto.Message, templates ...*recordpb.Spec) ([]byte, error) {
-	var mark []byte
-	switch {
-	case slices.ContainsFunc(templates, func(t *recordpb.Spec) bool { return t.GetMinFormat() != 0 }):
-		mark = []byte(formatMark)
-	case slices.ContainsFunc(templates, hasNewOption):
-		mark = []byte(accountMark)
-	}
-	return proto.MarshalOptions{}.MarshalAppend(mark, m)
-}
-
-// unmarshalTemplate is the inverse of marshalTemplate.
-func unmarshalTemplate(plain []byte, m proto.Message) error {
-	return proto.Unmarshal(bytes.TrimLeft(plain, accountMark), m)
 }

@@ -20,8 +20,8 @@ import (
 // During key rotation, a command re-encrypts the stored records while their owners keep running. Two rules make this
 // safe:
 //   - The command changes only the ciphertext, and appends a mark identifying the replaced version to the write ID. If
-//     an owner's write is rejected and it finds its own version's mark, it retries. Any other write, even by an older
-//     release, generates a new write ID without marks.
+//     an owner's write is rejected and it finds its own version's mark, it retries. Any other write generates
+//     a new write ID without marks.
 //   - An owner re-encrypts every secret with its first key before writing or sending it, so it never restores the old
 //     ciphertext.
 

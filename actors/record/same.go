@@ -1,14 +1,13 @@
 package record
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/pem"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/record/upgrade"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -19,8 +18,8 @@ import (
 // does not affect the result.
 func SameSpec(a, b *request.Spec) bool { return Difference(a, b) == "" }
 
-// Difference returns the name of a setting in which two specs differ, or "" if they are the same according to
-// [SameSpec].
+// Difference returns the name of a setting in which a repeated request a differs from the stored request b, or "" if
+// they are the same according to [SameSpec].
 func Difference(a, b *request.Spec) string {
 	there := *b
 	there.Site = a.Site
@@ -38,22 +37,18 @@ func Difference(a, b *request.Spec) string {
 	there.RetryFor = a.RetryFor   // a command without --detach may join a background job
 	there.CreatedBy = a.CreatedBy // another user may repeat the request
 	there.CreatedByUser = a.CreatedByUser
-	there.Previous = a.Previous // earlier versions do not set it
-	there.Listed = a.Listed     // a list may join a download from another command or version
+	there.Previous = a.Previous // serves only to recognize a web page
+	there.Listed = a.Listed     // a list may join a download from another command
 	there.ListID = a.ListID
 	if !usesFileServer(a) {
-		// Ignore the FTP and SFTP proxies. The CLI fills them in from the environment, but earlier versions did not.
+		// Ignore the FTP and SFTP proxies. The CLI fills them in from the environment for every transfer.
 		there.Server().Network.FTPProxy = a.Server().Network.FTPProxy
 		there.Server().Network.SFTPProxy = a.Server().Network.SFTPProxy
 	}
 	there.Settings = a.Settings
 	there.TotalRateKey = a.TotalRateKey
-	if len(a.Outgoing.Form.Parts) > 0 { // version 0.7.0 records no default type
-		here := *a
-		here.Outgoing.Form.Parts = a.Outgoing.Form.TypedParts()
-		there.Outgoing.Form.Parts = b.Outgoing.Form.TypedParts()
-		a = &here
-	}
+	here := *a
+	here.Outgoing, there.Outgoing = upgrade.MatchUpload(a.Outgoing, b.Outgoing)
 	if a.Stream { // the node chooses the source
 		there.Source.Place = a.Source.Place
 		there.Outgoing.SourcePin = a.Outgoing.SourcePin
@@ -61,7 +56,10 @@ func Difference(a, b *request.Spec) string {
 	if a.BetweenServers() {
 		there.Outgoing.SourcePin = a.Outgoing.SourcePin // set when the source is opened
 	}
-	field := cmp.Or(differingField(encodeSpec(nil, a), encodeSpec(nil, &there)), differingField(secretOfSpec(a), secretOfSpec(&there)))
+	field := cmp.Or(
+		differingField(encodeSpec(nil, &here), encodeSpec(nil, &there)),
+		differingField(secretOfSpec(&here), secretOfSpec(&there)),
+	)
 	return cmp.Or(settingNames[field], strings.TrimSuffix(strings.TrimPrefix(field, "shown_"), "_ms"))
 }
 
@@ -84,8 +82,7 @@ func differingField(a, b proto.Message) string {
 	fields := x.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
-		isDerived := f.Name() == "min_format"
-		if !isDerived && (x.Has(f) != y.Has(f) || !x.Get(f).Equal(y.Get(f))) {
+		if x.Has(f) != y.Has(f) || !x.Get(f).Equal(y.Get(f)) {
 			return string(f.Name())
 		}
 	}
@@ -99,27 +96,4 @@ func usesFileServer(s *request.Spec) bool {
 		return proxy == place.FTPProxy || proxy == place.SFTPProxy
 	}
 	return hasOwnProxy(s.Server().Place) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
-}
-
-// needsAnyPair reports whether an upload requires record format 4 because it uses a source, destination or checksum
-// that earlier versions do not support for uploads.
-func needsAnyPair(s *request.Spec) bool {
-	to := s.Destination.Scheme()
-	return s.Direction == request.Upload && (s.BetweenServers() || (to.ServesFiles() && !to.SSH) || s.Declared.Algorithm != "")
-}
-
-// needsSSHSettings reports whether versions before format 4 would ignore some of the SSH settings. They support only a
-// single private key.
-func needsSSHSettings(n *place.Network) bool {
-	if n.SSHConfig != "" {
-		return true
-	}
-	key, rest := pem.Decode([]byte(n.Key))
-	return n.Certificate == "" && n.Key != "" && (key == nil || len(bytes.TrimSpace(rest)) > 0)
-}
-
-// needsFileServerProxy reports whether a transfer uses a proxy that versions before format 3 would ignore by connecting
-// directly.
-func needsFileServerProxy(s *request.Spec) bool {
-	return s.Server().Network.FTPProxy+s.Server().Network.SFTPProxy != "" && usesFileServer(s)
 }

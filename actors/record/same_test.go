@@ -3,14 +3,12 @@ package record
 import (
 	"testing"
 
-	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/transfer"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // Commands send ftp_proxy and all_proxy with every transfer. For an HTTP transfer, these settings
-// affect neither the comparison of requests nor the format of the record.
+// do not affect the comparison of requests.
 func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
 	for name, tc := range map[string]struct {
 		spec   request.Spec
@@ -24,12 +22,8 @@ func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
 		proxied := tc.spec
 		proxied.Server().Network.FTPProxy = "p"
 		proxied.Server().Network.SFTPProxy = "p"
-		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: proxied}, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if same := SameSpec(&tc.spec, &proxied); same == tc.counts || (env.GetFormat() == formatFileServers) != tc.counts {
-			t.Errorf("%s: same %v, format %d", name, same, env.GetFormat())
+		if same := SameSpec(&tc.spec, &proxied); same == tc.counts {
+			t.Errorf("%s: same %v", name, same)
 		}
 	}
 }

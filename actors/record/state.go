@@ -33,7 +33,6 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 		b.Crc64 = new(s.CRC64)
 	}
 	b.WorkLeft = s.Phase.Terminal() && !s.Dormant()
-	b.InPlace = s.Spec.Outgoing.InPlace
 	b.Garbage = nil
 	if s.Spec.Direction != request.Upload {
 		b.Garbage = encodeUploads(s.Garbage)
@@ -58,7 +57,6 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 		b.Destination = ""
 		b.ShownDestination = redactedURL(s.Destination.URL())
 	}
-	b.MinFormat = specFormat(s)
 	b.ShownSource = encodeURL(redactedURL(s.Source.URL()))
 	b.SourceLimits = hostLimitsFields.Optional(&s.Source.HostLimits)
 	b.DestinationLimits = hostLimitsFields.Optional(&s.Destination.HostLimits)

@@ -38,8 +38,6 @@ type Store struct {
 	Meter   Meter
 	Random  func() float64
 	Logger  *slog.Logger
-	// Formats keeps the cluster's format version up to date as records are read and written. It may be nil.
-	Formats *Formats
 	// Rollbacks may be nil.
 	Rollbacks *Rollbacks
 	// Role is this node's role; see [Store.Writer].
@@ -127,9 +125,6 @@ func (w *Store) List(ctx context.Context, prefix, after string) ([]string, error
 
 // WriteOnce is like Write, but does not retry.
 func (w *Store) WriteOnce(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error) {
-	if err := w.Formats.cover(ctx, key, body, old == ""); err != nil {
-		return "", err
-	}
 	op := "update"
 	began := time.Now()
 	var version storage.Version
@@ -185,7 +180,6 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 	if err != nil {
 		return nil, Unreadable(TransferAt(id), err)
 	}
-	w.Formats.found(ctx, rec)
 	return r, nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/record/upgrade"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/syncs"
 	"godwit/syncs/plan"
@@ -14,14 +15,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// SealSync encrypts a sync's settings, binding the ciphertext to the record's key. The encoding ensures that an older
-// node that would ignore one of the settings fails to decode the result, even when it is sent in a request.
+// SealSync encrypts a sync's settings, binding the ciphertext to the record's key.
 func SealSync(s *plan.Spec, key string, sealer Sealer) ([]byte, error) {
-	var mark []byte
-	if SyncFormat(s) != 0 {
-		mark = []byte(formatMark)
-	}
-	plain, err := proto.MarshalOptions{}.MarshalAppend(mark, encodeSyncSpec(s))
+	plain, err := proto.Marshal(encodeSyncSpec(s))
 	if err != nil {
 		return nil, fmt.Errorf("encode settings for %s: %w", key, err)
 	}
@@ -35,7 +31,7 @@ func OpenSync(sealed []byte, key string, sealer Sealer) (*plan.Spec, error) {
 		return nil, fmt.Errorf("decrypt settings for %s (check that all nodes use the same secrets key): %w", key, err)
 	}
 	b := &recordpb.SyncSpec{}
-	if unmarshalTemplate(plain, b) != nil {
+	if proto.Unmarshal(upgrade.Sealed(plain), b) != nil {
 		return nil, fmt.Errorf("cannot decode settings for %s", key)
 	}
 	return decodeSyncSpec(b), nil
@@ -89,23 +85,12 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.Sealed = sealed.Sync
 	b.Draft = s.Draft
 	b.Id = s.Spec.Name
-	b.MinFormat = SyncFormat(&s.Spec)
-	if s.HasPartialRun() {
-		b.MinFormat = max(b.GetMinFormat(), formatMoves)
-	}
-	if s.IsBound() {
-		b.MinFormat = max(b.GetMinFormat(), formatBound)
-	}
-	if run := s.Last(); run != nil && (run.Early != (syncs.EarlyEvents{}) || run.RemovesAfterFailure()) {
-		b.MinFormat = max(b.GetMinFormat(), formatSafeMoves)
-	}
 	b.OpenEvents = encodeOpenEvents(s)
 	if p := s.Preview; p != nil {
 		b.Preview = previewFields.Message(p)
 		b.Preview.Sealed = sealed.Preview
-		b.MinFormat = max(b.GetMinFormat(), SyncFormat(&p.Spec))
 	}
-	if hidesIndex(s.SourceChange) {
+	if holdsIndex(s.SourceChange) {
 		b.SourceChange.Index = b.GetIndex()
 		b.Index = nil
 	}
@@ -121,10 +106,8 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	}
 	s := &syncs.State{Spec: *spec, Node: b.GetNode()}
 	syncFields.Decode(s, b)
-	decodeOpenEvents(b.GetOpenEvents(), s)
-	s.Queued = s.Queued && s.QueuedRun != 0
-	if b.GetQueued() {
-		s.Queue() // older versions store no run number
+	for _, series := range b.GetOpenEvents().GetSeries() {
+		s.OpenEvents = append(s.OpenEvents, seriesFields.Value(series))
 	}
 	if p := b.GetPreview(); p != nil {
 		spec, err := OpenSync(p.GetSealed(), key, sealer)
@@ -135,17 +118,17 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 		previewFields.Decode(s.Preview, p)
 		s.Draft = b.GetDraft()
 	}
-	if hidesIndex(s.SourceChange) {
+	if holdsIndex(s.SourceChange) {
 		s.Index = s.SourceChange.Index
 		s.SourceChange.Index = nil
 	}
+	upgrade.Sync(s, b)
 	return s, nil
 }
 
-// hidesIndex reports whether the sync's file index must be hidden from older releases, by storing it in a field that
-// they ignore. That is the case after the sync's source has changed, while the index still holds file versions from the
-// old source.
-func hidesIndex(c *plan.SourceChange) bool { return c != nil && c.Pending && c.Predecessor == "" }
+// holdsIndex reports whether a sync's index is stored in c instead of the sync. That is the case after the source has
+// changed, while the index still describes the files of the other source.
+func holdsIndex(c *plan.SourceChange) bool { return c != nil && c.Pending && c.Predecessor == "" }
 
 // EncodeSourceChange encodes c, or returns nil if c is nil.
 func EncodeSourceChange(c *plan.SourceChange) *recordpb.SyncSourceChange {
@@ -169,16 +152,6 @@ func encodeOpenEvents(s *syncs.State) *recordpb.SyncOpenEvents {
 		b.Series = append(b.Series, seriesFields.Message(&series))
 	}
 	return b
-}
-
-// decodeOpenEvents decodes s.OpenEvents from b. The sync's runs must already be decoded.
-func decodeOpenEvents(b *recordpb.SyncOpenEvents, s *syncs.State) {
-	if b == nil {
-		s.AssumeEventsOpen()
-	}
-	for _, series := range b.GetSeries() {
-		s.OpenEvents = append(s.OpenEvents, seriesFields.Value(series))
-	}
 }
 
 // EncodeBinding encodes b, or returns nil if b is nil.

@@ -31,13 +31,6 @@ func RestoreSync(env *recordpb.Envelope) error {
 	return err
 }
 
-// MayDeliverOnce reports whether b may be the record of a sync that must deliver each file only once, that is, a feed
-// or a sync that moves files. The answer is approximate because the settings are encrypted. In records from release
-// 0.6.0, a feed can be recognized only by its format version.
-func MayDeliverOnce(b *recordpb.Sync) bool {
-	return b.GetOpenEvents() != nil || b.GetMinFormat() == formatFeeds
-}
-
 func replaceRun(b *recordpb.Sync, active *recordpb.SyncRun) {
 	if b.GetWork() == nil {
 		b.Work = &recordpb.SyncWork{}

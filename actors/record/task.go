@@ -11,10 +11,6 @@ import (
 func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 	EncodePublicTask(b, s)
 	b.Target = storedTarget(&s.Spec)
-	b.MinFormat = TaskFormat(&s.Spec)
-	if s.HasEventData() && !s.OfSync() {
-		b.MinFormat = formatStreams
-	}
 	if len(b.Sealed) > 0 && s.Spec.Expires.IsZero() == (b.Expires == nil) {
 		return nil // Sealed is cleared whenever the task changes
 	}

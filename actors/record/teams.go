@@ -39,7 +39,6 @@ func (w *Store) Teams(ctx context.Context) (*recordpb.Teams, storage.Version, er
 	case err != nil:
 		return nil, "", backend.StoreError(err)
 	}
-	w.Formats.found(ctx, rec)
 	m, err := DecodeTeams(rec.Body)
 	return m, rec.Version, err
 }

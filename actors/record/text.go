@@ -2,13 +2,11 @@ package record
 
 import (
 	"encoding/hex"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"godwit/transfer/chars"
 	"godwit/transfer/place"
-	"godwit/transfer/request"
 )
 
 // byteMark escapes a byte that is not valid UTF-8, which record strings cannot hold. It is followed by two hex digits.
@@ -61,15 +59,3 @@ func encodeURL(url string) string { return encodeName(place.Literal(url)) }
 
 // decodeURL is the inverse of encodeURL.
 func decodeURL(stored string) string { return place.FromLiteral(DecodeName(stored)) }
-
-// hasOddName reports whether a request has a name containing a control character or invalid UTF-8, which format 4
-// readers would reject or misread. Those readers accept both in HTTP URLs.
-func hasOddName(s *request.Spec) bool {
-	places := []place.Place{s.Source.Place, s.Destination.Place, s.BodySource, s.ContinueFrom, s.Previous}
-	places = append(places, s.Mirrors...)
-	for _, part := range s.Outgoing.Form.Parts {
-		places = append(places, part.Source)
-	}
-	isOdd := func(p place.Place) bool { return !p.Scheme().TakesHTTPOptions() && !chars.Plain(p.Path()) }
-	return slices.ContainsFunc(places, isOdd) || !chars.Plain(s.Outgoing.Name)
-}

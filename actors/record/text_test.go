@@ -18,11 +18,7 @@ import (
 )
 
 func TestRecordsKeepOddNames(t *testing.T) {
-	for path, format := range map[string]uint32{
-		"/d/café%E9":        Format,
-		"/d/Icon\r":         formatOptions,
-		"/d/\xe9\xe900%E9€": formatOptions,
-	} {
+	for _, path := range []string{"/d/café%E9", "/d/Icon\r", "/d/\xe9\xe900%E9€"} {
 		s := &transfer.State{Spec: request.Spec{
 			ID:          "a",
 			Direction:   request.Download,
@@ -32,9 +28,9 @@ func TestRecordsKeepOddNames(t *testing.T) {
 		s.Gen.Upload = transfer.UploadRef{Name: path, ID: path + ".part"}
 		s.Garbage = []transfer.UploadRef{s.Gen.Upload}
 		s.Err = errcode.Errorf(errcode.StoreDenied, "%s", path)
-		body, envelope, err := NewTransfer("a").Encode(s, &recordpb.Owner{Node: "n"}, 1, testSealer{})
-		if err != nil || envelope.GetFormat() != format {
-			t.Fatalf("%q: format %d (%v), want %d", path, envelope.GetFormat(), err, format)
+		body, _, err := NewTransfer("a").Encode(s, &recordpb.Owner{Node: "n"}, 1, testSealer{})
+		if err != nil {
+			t.Fatalf("%q: %v", path, err)
 		}
 		read, err := parseTransfer(storage.Record{Key: TransferKey("a"), Body: body}, testSealer{})
 		if err != nil {

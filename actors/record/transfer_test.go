@@ -196,7 +196,7 @@ func TestStateRoundTrip(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := *read.State()
+			got := *decodeState(read.Body, read.Secret) // an upgrade would complete a random state
 			a := show(got)
 			b := show(state)
 			if a != b {

@@ -111,7 +111,7 @@ func TestEveryFieldIsRecorded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := *read.State()
+		got := *decodeState(read.Body, read.Secret) // an upgrade would complete a random state
 		if !reflect.DeepEqual(got.Spec, state.Spec) {
 			t.Errorf("%s: read back\n%+v\nwritten\n%+v", d, got.Spec, state.Spec)
 		}
@@ -248,18 +248,6 @@ func TestUnknownSecretsSurvive(t *testing.T) {
 	for _, m := range []proto.Message{rec.Secret, rec.Secret.Outgoing, rec.Secret.Session} {
 		if string(m.ProtoReflect().GetUnknown()) != string(unknown) {
 			t.Errorf("%T lost what it does not know", m)
-		}
-	}
-}
-
-// Older versions must not run an upload in place.
-func TestFormatOfUploadInPlace(t *testing.T) {
-	for inPlace, want := range map[bool]uint32{false: Format, true: formatFileServers} {
-		state := transfer.State{Spec: request.Spec{ID: "a", Direction: request.Upload, Outgoing: request.Outgoing{InPlace: inPlace}}}
-		var body recordpb.Transfer
-		encodeState(&body, &state)
-		if formatOf(&body) != want {
-			t.Errorf("in place %v: format %d", inPlace, formatOf(&body))
 		}
 	}
 }

@@ -1,20 +1,19 @@
 package record
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/record/upgrade"
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
-	"godwit/transfer/namespace"
 	"godwit/transfer/warm"
 )
 
@@ -82,26 +81,24 @@ func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, 
 		return warm.State{}, err
 	}
 	into.Reset()
-	if err := unmarshalTemplate(plain, into); err != nil {
+	if err := proto.Unmarshal(upgrade.Sealed(plain), into); err != nil {
 		return warm.State{}, ErrLaterFormat // decryption succeeded, so it is not corrupt
 	}
 	state := decodeWarm(into)
 	state.Spec.Name = name
+	upgrade.WarmSet(&state)
 	return state, nil
 }
 
 // SealWarmSet encodes a warm set. It updates m in place, preserving its unknown fields.
 func SealWarmSet(s *warm.State, m *recordpb.WarmState, sealer Sealer) (*recordpb.WarmSet, error) {
 	encodeWarm(m, s)
-	plain, err := marshalTemplate(m, m.GetDownload(), m.GetTask().GetTemplate())
+	plain, err := proto.MarshalOptions{}.MarshalAppend([]byte(upgrade.WarmSetPrefix), m)
 	if err != nil {
 		return nil, fmt.Errorf("encode warm set %s: %w", s.Spec.Name, err)
 	}
-	if namespace.Of(s.Spec.Name) != namespace.Default { // older versions would run it with the node's privileges
-		plain = append([]byte(accountMark), bytes.TrimPrefix(plain, []byte(accountMark))...)
-	}
 	sealed, err := sealer.Seal(WarmPrefix+s.Spec.Name, plain)
-	return &recordpb.WarmSet{WriteId: newWriteID(), Sealed: sealed, MinFormat: WarmFormat(&s.Spec)}, err
+	return &recordpb.WarmSet{WriteId: newWriteID(), Sealed: sealed}, err
 }
 
 // SealWarmSetChange encodes a warm set's new settings, together with a secret to use if its webhook has none.

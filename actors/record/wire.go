@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"godwit/actors/record/upgrade"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
@@ -23,13 +24,8 @@ import (
 func EncodeNew(s *transfer.State, sealer Sealer) (*recordpb.Transfer, error) {
 	out := &recordpb.Transfer{}
 	encodeState(out, s)
-	// Encode the secrets so that an older node that would ignore one of the options fails to decode them and rejects
-	// the request.
-	plain, err := marshalTemplate(secretOf(s), &recordpb.Spec{MinFormat: out.GetSpec().GetMinFormat()})
-	if err != nil {
-		return nil, fmt.Errorf("encode secrets for %s: %w", s.Spec.ID, err)
-	}
-	out.Sealed, err = sealer.Seal(TransferKey(s.Spec.ID), plain)
+	var err error
+	out.Sealed, err = sealSecret(secretOf(s), s.Spec.ID, sealer)
 	return out, err
 }
 
@@ -59,7 +55,7 @@ func openSecret(sealed []byte, id string, sealer Sealer) (*recordpb.Secret, erro
 		return nil, fmt.Errorf("decrypt secrets for %s (check that all nodes use the same secrets key): %w", id, err)
 	}
 	secret := &recordpb.Secret{}
-	if err := unmarshalTemplate(plain, secret); err != nil {
+	if err := proto.Unmarshal(upgrade.Sealed(plain), secret); err != nil {
 		return nil, fmt.Errorf("decode secrets for %s: invalid data", id)
 	}
 	return secret, nil

@@ -30,7 +30,6 @@ import (
 	"godwit/syncs"
 	"godwit/syncs/pages"
 	"godwit/syncs/plan"
-	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -131,15 +130,14 @@ func (f *fixture) start() {
 	})
 	f.host = host
 	f.syncs = &syncactor.Requests{
-		Endings:       cfg.Endings,
-		Router:        host,
-		Lister:        host,
-		Access:        func(string) access.Rules { return access.AllowAll{} },
-		Sealer:        actorstest.Sealer{},
-		Stores:        stores,
-		Pages:         records,
-		OnDemand:      f.onDemand,
-		RequireFormat: func(func() uint32) *errcode.Error { return nil },
+		Endings:  cfg.Endings,
+		Router:   host,
+		Lister:   host,
+		Access:   func(string) access.Rules { return access.AllowAll{} },
+		Sealer:   actorstest.Sealer{},
+		Stores:   stores,
+		Pages:    records,
+		OnDemand: f.onDemand,
 	}
 }
 

@@ -171,7 +171,6 @@ func dropLongScopes(b *recordpb.Sync) {
 	for _, scope := range scopes {
 		if scope.GetLongList() != "" {
 			scope.Files = nil
-			b.MinFormat = max(b.GetMinFormat(), record.FormatLongLists)
 		}
 	}
 }

@@ -34,8 +34,6 @@ type Requests struct {
 	Stores  ends.Stores
 	Pages   pages.Objects
 	Records *record.Store
-	// RequireFormat returns an error if any node does not support the given record format.
-	RequireFormat func(format func() uint32) *errcode.Error
 	// Namespaces is nil if there is only the default namespace.
 	Namespaces namespace.Directory
 	// OnDemand is set if the node runs only while commands use it.
@@ -87,9 +85,6 @@ func (s *Requests) Update(ctx context.Context, name string, change func(*plan.Sp
 func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.SyncCall) (*syncs.State, error) {
 	own := *spec
 	if err := s.check(ctx, spec); err != nil {
-		return nil, err
-	}
-	if err := s.RequireFormat(func() uint32 { return record.SyncFormat(spec) }); err != nil {
 		return nil, err
 	}
 	if len(call.GetBasedOn()) == 0 { // an update keeps the servers, regardless of the caller's environment
@@ -152,11 +147,6 @@ func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.Syn
 }
 
 func (s *Requests) send(ctx context.Context, request message.EntityRequest, call *recordpb.SyncCall) (*syncs.State, error) {
-	if syncs.IsLongScope(call.GetFiles()) {
-		if err := s.RequireFormat(func() uint32 { return record.FormatLongLists }); err != nil {
-			return nil, err
-		}
-	}
 	call.Caller = caller.Name(ctx)
 	call.CallerUser = caller.User(ctx)
 	res := &recordpb.Sync{}

@@ -17,7 +17,7 @@ import (
 const maxFamily = 20
 
 // Name returns the unqualified name of the sync that a command should use for a normalized spec; see [syncs.NameFor].
-// spec.Name is the name that release 0.5.0 used for the same sync.
+// A sync named spec.Name is also considered.
 func (s *Requests) Name(ctx context.Context, spec *plan.Spec, command string) (string, error) {
 	own := *spec
 	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
@@ -27,9 +27,9 @@ func (s *Requests) Name(ctx context.Context, spec *plan.Spec, command string) (s
 		return "", err
 	}
 	known = slices.DeleteFunc(known, func(other *syncs.State) bool { return !strings.HasPrefix(other.Spec.Name, prefix) })
-	switch earlier, err := s.Get(ctx, own.Name); {
+	switch named, err := s.Get(ctx, own.Name); {
 	case err == nil:
-		known = append(known, earlier)
+		known = append(known, named)
 	case !errcode.Has(err, errcode.SyncNotFound):
 		return "", err
 	}

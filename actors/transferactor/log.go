@@ -75,9 +75,6 @@ func (t *transferActor) namespace() string { return namespace.Of(t.ID) }
 
 // sinceQueued returns how long the transfer waited for its slot.
 func (t *transferActor) sinceQueued() time.Duration {
-	if t.state.Queued.IsZero() {
-		return 0 // the record was written by an older version
-	}
 	return max(0, time.Since(t.state.Queued))
 }
 

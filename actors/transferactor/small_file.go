@@ -157,7 +157,7 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) tr
 
 // nameReplaced makes a large write conditional on the destination's current ETag, so that a delayed request cannot
 // overwrite the result of a later sync run. No condition is added if the object is missing or unreadable. This is
-// needed only if the sync did not specify an ETag, as in records written by older releases.
+// needed only if the sync did not specify an ETag.
 func nameReplaced(ctx context.Context, to *filecopy.Target) error {
 	there, err := to.Backend.Stat(ctx, to.At)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, backend.ErrNotPermitted) {

@@ -64,10 +64,9 @@ func inBubble(t *testing.T, test func(f *fixture)) {
 		cfg := &warmactor.Config{Config: host.Config, Cluster: host, Transfers: f.downloads.Transfers(), Node: f}
 		host.Start(func(start entity.Start) actor.Actor { return warmactor.New(cfg, start) })
 		f.sets = &warmactor.Requests{
-			RequireFormat: func(func() uint32) *errcode.Error { return nil },
-			Router:        host,
-			Records:       host.Config.Records,
-			Access:        func(string) access.Rules { return access.AllowAll{} },
+			Router:  host,
+			Records: host.Config.Records,
+			Access:  func(string) access.Rules { return access.AllowAll{} },
 		}
 		test(f)
 	})

@@ -194,7 +194,7 @@ func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.
 		created.Transfers = append(created.Transfers, spec.ID)
 	}
 	switch {
-	case err == nil, errcode.Has(err, errcode.IDConflict): // an older release started the run
+	case err == nil, errcode.Has(err, errcode.IDConflict): // the group exists with other settings
 		created.Refused = w.Transfers.Create(ctx, wanted, e.Requests)
 	case backend.AsError(err).Code.Class() != errcode.Transient:
 		for _, id := range created.Transfers {

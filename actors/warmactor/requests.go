@@ -31,8 +31,6 @@ type Requests struct {
 	Router  entity.Requester
 	Records *record.Store
 	Access  access.Namespaces
-	// RequireFormat returns an error if any node does not support the given record format.
-	RequireFormat func(format func() uint32) *errcode.Error
 }
 
 // Create creates a warm set in ctx's namespace, or returns the existing set if it has the same settings. The name in
@@ -47,9 +45,6 @@ func (s *Requests) Create(ctx context.Context, spec warm.Spec, replace bool, sec
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
 	if err := s.admit(ctx, &spec); err != nil {
-		return state, false, err
-	}
-	if err := s.RequireFormat(func() uint32 { return record.WarmFormat(&spec) }); err != nil {
 		return state, false, err
 	}
 	change, err := record.SealWarmSetChange(spec, secret, s.Records.Sealer)

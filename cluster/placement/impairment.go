@@ -49,7 +49,7 @@ func (i Impairment) Describe() string {
 	case NoRoute:
 		return "cannot reach any of the servers that other nodes use; check the node's network and proxy"
 	case Outdated:
-		return "version is too old for some records in the cluster; upgrade the node"
+		return "version is too old for the cluster; upgrade the node"
 	}
 	return string(i)
 }

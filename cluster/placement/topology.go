@@ -25,8 +25,8 @@ type Member struct {
 	APIAddr, RemoteAddr, GossipAddr string
 	// Version is the program's version.
 	Version string
-	// Format is the newest record format that the member supports. ClusterFormat is the newest format that the member
-	// knows to be in use in the state store.
+	// Format is the newest record format that the member supports. ClusterFormat is the format that the member
+	// writes, and requires all others to support.
 	Format, ClusterFormat uint32
 	// Weight is the member's relative share of the shards. Values below 1 are treated as 1.
 	Weight int

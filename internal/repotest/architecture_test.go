@@ -91,12 +91,12 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // go command, "x/..." is x and all packages below it; "x/*" leaves x itself out. Every package may
 // import panics and lazyregexp.
 var layers = map[string][]string{
-	"cmd":      {"client", "node/...", "internal/...", "syncs", "syncs/filter", "syncs/plan", "storage/disk", "transfer/...", "protos/..."},
+	"cmd":      {"client", "node/...", "actors/record/upgrade", "internal/...", "syncs", "syncs/filter", "syncs/plan", "storage/disk", "transfer/...", "protos/..."},
 	".":        {"client", "internal/abspath", "internal/journal", "protos/godwit/v1"},
 	"examples": {".", "client"},
 	"client":   {"protos/..."},
 	"embedded": {"client", "node", "node/background/handover", "node/config", "protos/godwit/v1"},
-	"node":     {"actors", "actors/record", "cluster/...", "syncs/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
+	"node":     {"actors", "actors/record/...", "cluster/...", "syncs/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "syncs", "syncs/batch", "syncs/filetree", "syncs/filter", "syncs/pages", "syncs/plan", "syncs/syncio", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/outflow", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},
 	"syncs":    {"storage", "storage/backend", "storage/backend/upload", "storage/backend/walk", "storage/disk", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/abspath", "internal/hostgate", "internal/network", "internal/outflow", "internal/retry", "transfer/...", "protos/godwit/record/v1"},

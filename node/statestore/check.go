@@ -18,7 +18,6 @@ import (
 	"godwit/syncs/pages"
 	"godwit/transfer"
 	"godwit/transfer/completion"
-	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -61,21 +60,6 @@ func unreadable(key string, cause error) Finding {
 	return f
 }
 
-// DescribeKey returns a record's kind and name as used on the command line, such as "sync nightly -n ml".
-func DescribeKey(key string) string {
-	at := record.AddressOf(key)
-	ns, name := namespace.Split(at.ID)
-	switch {
-	case key == record.TeamsKey:
-		return "all namespaces except default"
-	case at.Kind.Noun() == "":
-		return key
-	case ns != namespace.Default:
-		name += " -n " + ns
-	}
-	return at.Kind.Noun() + " " + name
-}
-
 // Report is the result of Check.
 type Report struct {
 	// Store is the URL of the state store, without secrets.
@@ -86,8 +70,6 @@ type Report struct {
 	Findings []Finding      `json:"findings"`
 	// Keys counts the secrets by key id.
 	Keys map[string]int `json:"keys,omitempty"`
-	// Formats lists the keys of records that older versions cannot read, grouped by the record format they require.
-	Formats map[uint32][]string `json:"formats,omitempty"`
 }
 
 // Damaged reports whether any finding is an error.
@@ -128,9 +110,6 @@ type checker struct {
 	buckets    map[string]bool
 	references references
 	syncs      []*recordpb.Sync
-	// format is the newest format that any record requires. unread is set if any record was unreadable.
-	format uint32
-	unread bool
 }
 
 var kindNames = map[string]string{
@@ -144,26 +123,21 @@ var kindNames = map[string]string{
 
 // CheckRecords reads all records and searches for leftovers of transfers. Nodes may run meanwhile.
 func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
-	rec, cluster, err := readCluster(ctx, cfg.Records)
-	if err != nil {
+	if _, _, err := readCluster(ctx, cfg.Records); err != nil {
 		return Report{}, err
 	}
 	c := &checker{CheckConfig: cfg, buckets: map[string]bool{}, references: newReferences()}
-	c.report = Report{Records: map[string]int{}, Findings: []Finding{}, Keys: map[string]int{}, Formats: map[uint32][]string{}}
+	c.report = Report{Records: map[string]int{}, Findings: []Finding{}, Keys: map[string]int{}}
 	for _, name := range kindNames {
 		c.report.Records[name] = 0
 	}
 	all := func(key string) bool { return parseKey(key).kind != kindProbe }
-	err = eachRecord(ctx, cfg.Records, "", all, func(one stored) error {
+	err := eachRecord(ctx, cfg.Records, "", all, func(one stored) error {
 		if cause := c.checkRecord(one); cause != nil {
-			c.unread = true
 			c.addUnreadable(ctx, one, cause)
 		}
 		return nil
 	})
-	if err == nil {
-		err = c.lowerFormat(ctx, cluster, rec.Version)
-	}
 	if err == nil {
 		err = c.checkLinks(ctx)
 	}
@@ -174,25 +148,6 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 		err = c.checkPages(ctx)
 	}
 	return c.report, err
-}
-
-// lowerFormat downgrades the cluster's record format if no record requires it any longer, so that older versions can
-// join again. The cluster record must have been read before the other records.
-func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, version storage.Version) error {
-	before := cluster.GetFormat()
-	if !c.Repair || c.unread || c.format >= before || before > record.NewestFormat {
-		return nil
-	}
-	err := record.SetClusterFormat(ctx, c.Records, cluster, version, c.format)
-	switch {
-	case storage.IsLost(err): // a node wrote a newer record in the meantime
-		return nil
-	case err != nil:
-		return fmt.Errorf("write record %s: %w", record.ClusterKey, err)
-	}
-	c.addFinding(SeverityWarning, record.ClusterKey, "record format %d is no longer in use; versions that support format %d can now "+
-		"join. Stop all newer nodes before starting a version older than %s", before, max(c.format, record.OldestFormat), record.LastRelease)
-	return nil
 }
 
 func (c *checker) addFinding(severity Severity, subject, format string, args ...any) {
@@ -217,10 +172,6 @@ func (c *checker) checkRecord(one stored) error {
 		return fmt.Errorf("record data is lost: %w", one.readErr)
 	}
 	m, wrong := checkStored(one.Key, one.Body)
-	if format := record.FormatNeeded(one.Key, one.Body); format > 0 {
-		c.format = max(c.format, format)
-		c.report.Formats[format] = append(c.report.Formats[format], one.Key)
-	}
 	switch {
 	case wrong != nil:
 		return wrong

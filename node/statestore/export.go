@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/actors/record/upgrade"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/syncs/pages"
@@ -94,7 +95,7 @@ func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, obje
 		}
 		rec = now.Record
 	}
-	if !record.MayDeliverOnce(syncOf(rec)) { // a mirror rebuilds missing pages
+	if !upgrade.MayDeliverOnce(syncOf(rec)) { // a mirror rebuilds missing pages
 		return c.record(rec.Key, rec.Body)
 	}
 	return fmt.Errorf("index of %s keeps changing; pause the sync and export again", rec.Key)

@@ -22,7 +22,7 @@ import (
 //	records/<key>           the record exactly as it is stored
 //	godwit-state.sum.json   {"records":N,"bytes":N,"sha256":…,"leftOut":[…]}
 //
-// Sync pages are stored like records. Earlier versions skip them in an import.
+// Sync pages are stored like records.
 //
 // The checksum is the SHA-256 of the header's bytes, followed for each record by the key length and the record length
 // (64 bits each, little endian), the key, and the record. An archive without a trailer is incomplete.

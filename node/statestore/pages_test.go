@@ -106,7 +106,7 @@ func TestExportHasTheLongListOfAMirror(t *testing.T) {
 	if err := pages.Open(w.records, prefix).PutList(ctx, name, list); err != nil {
 		t.Fatal(err)
 	}
-	w.put(kindSync, "s", &recordpb.Sync{Id: "s", Created: record.Timestamp(created), MinFormat: record.FormatLongLists})
+	w.put(kindSync, "s", &recordpb.Sync{Id: "s", Created: record.Timestamp(created)})
 	text, _ := export(t, w.records)
 	restored := newTestStore(t)
 	if _, err := ImportRecords(ctx, restored.records, bytes.NewReader(text), ImportConfig{Replace: true}); err != nil {

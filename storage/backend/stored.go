@@ -80,8 +80,7 @@ func responseFor(req Request, info Info) *Response {
 	}
 	r := &Response{
 		File: info,
-		// No HTTP server is involved, but for compatibility with the released API, report status 200 and these headers
-		// for files and objects.
+		// No HTTP server is involved, but the API reports status 200 and these headers for files and objects too.
 		Redacted:    content.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
 		Validator:   v,
 		Size:        info.Size,

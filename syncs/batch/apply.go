@@ -28,7 +28,7 @@ const (
 	internalWait = 3 * time.Second
 )
 
-// NotFound is the error code for a batch that does not exist. It reuses the code for tasks for compatibility with older nodes.
+// NotFound is the error code for a batch that does not exist. Users never see it, so it has no code of its own.
 const NotFound = errcode.TaskNotFound
 
 // Apply handles one event and returns the new state and the effects to execute, in order. The caller must not use s afterwards.

@@ -27,8 +27,7 @@ type largeFile struct {
 func (m *machine) onLargeFound(ev LargeFound) {
 	m.replace(ev.Index, ev.Entry)
 	id := syncid.Variant(m.Spec.Name, ev.Entry.Path, ev.Entry.Variant)
-	// Earlier releases always recorded the first variant of the transfer ID, whichever one the plan specified, so
-	// accept any variant.
+	// A file has one transfer in a batch, whichever variant of the ID the record holds.
 	if i := slices.IndexFunc(m.Transfers, func(recorded string) bool { return syncid.SameFile(recorded, id) }); i >= 0 {
 		m.large[ev.Index] = &largeFile{transfer: m.Transfers[i], begun: true}
 		return

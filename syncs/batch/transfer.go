@@ -14,29 +14,16 @@ import (
 // This file interprets the state of a large file's transfer.
 
 // CheckResult checks a transfer that ended without failing. It returns an error if the transfer was canceled or may
-// have saved something other than the listed file.
-func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
+// have saved only a part of the file.
+func CheckResult(end *transfer.State) *errcode.Error {
 	switch {
 	case end.Phase == transfer.PhaseCanceled:
 		return errcode.Errorf(errcode.State,
 			"transfer %s was canceled; run the sync again to copy the file", end.Spec.ID)
-	case mayBeWrongFile(end, listed):
+	case end.Gen.Warning != nil && end.Gen.Warning.Code == errcode.Protocol: // the content may be truncated
 		return end.Gen.Warning
 	}
 	return nil
-}
-
-// mayBeWrongFile reports whether a transfer's warning suggests that it did not save the listed file. Either the content
-// may be truncated, or the record is from version 0.6.0, which could save a web page in place of the file.
-func mayBeWrongFile(end *transfer.State, listed *content.Version) bool {
-	switch warning := end.Gen.Warning; {
-	case warning == nil:
-		return false
-	case warning.Code == errcode.WebPage:
-		return listed.Size > plan.LargeFile && listed.Size != end.Done()
-	default:
-		return warning.Code == errcode.Protocol
-	}
 }
 
 // CopiedVersion returns the source version that a transfer copied. It returns the listed version unless the transfer

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -38,26 +37,22 @@ func TestCopiedVersion(t *testing.T) {
 }
 
 func TestCheckResult(t *testing.T) {
-	const large = plan.LargeFile + 1
 	for _, tc := range []struct {
 		name          string
 		phase         transfer.Phase
 		warning, want errcode.Code
-		copied        int64
 	}{
-		{"completed", transfer.PhaseCompleted, "", "", large},
-		{"canceled", transfer.PhaseCanceled, "", errcode.State, 0},
-		{"unconfirmed end", transfer.PhaseCompleted, errcode.Protocol, errcode.Protocol, large},
-		{"web page in place of the file", transfer.PhaseCompleted, errcode.WebPage, errcode.WebPage, 900},
-		{"file that is a web page", transfer.PhaseCompleted, errcode.WebPage, "", large},
+		{"completed", transfer.PhaseCompleted, "", ""},
+		{"canceled", transfer.PhaseCanceled, "", errcode.State},
+		{"unconfirmed end", transfer.PhaseCompleted, errcode.Protocol, errcode.Protocol},
+		{"other warning", transfer.PhaseCompleted, errcode.WebPage, ""},
 	} {
 		end := &transfer.State{Phase: tc.phase}
-		end.Gen.Plan.Size = tc.copied
 		if tc.warning != "" {
 			end.Gen.Warning = &errcode.Error{Code: tc.warning}
 		}
 		var got errcode.Code
-		if err := CheckResult(end, &content.Version{Size: large}); err != nil {
+		if err := CheckResult(end); err != nil {
 			got = err.Code
 		}
 		if got != tc.want {

@@ -79,7 +79,7 @@ func (f *Filter) CompileIn(url string) Selection {
 func (s *Selection) Refuse(reason *errcode.Error) { s.err = cmp.Or(reason, s.err) }
 
 // Err returns the reason the filter is invalid, or nil. An invalid filter selects nothing, so nothing is copied or
-// deleted with it. A stored filter can be invalid even though an earlier version accepted it.
+// deleted with it. A stored filter is checked again when it is loaded, and may be invalid too.
 func (s *Selection) Err() *errcode.Error { return s.err }
 
 // SelectsPath reports whether a file's path is selected by both the patterns and the Files list.

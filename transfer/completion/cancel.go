@@ -12,7 +12,7 @@ func (s *State) WasCanceled() bool {
 }
 
 // onCancel marks the group as failed without evaluating its policy. It sets HasRetry and leaves Unsuccessful empty, so
-// that even a node running version 0.9.0 neither flags the group as needing attention nor allows it to be retried.
+// that the group neither needs attention nor can be retried.
 func (m *machine) onCancel(taskExists bool) *errcode.Error {
 	decided := m.memory.decision != nil
 	switch {

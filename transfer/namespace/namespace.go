@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Default is the namespace that always exists. All records written by earlier versions belong to it.
+// Default is the namespace that always exists.
 const Default = "default"
 
 // All selects all namespaces in a list request. It is not a valid name.

@@ -31,8 +31,8 @@ type Network struct {
 	HostKey string `option:"host_key"`
 	// SSHConfig holds settings for SSH servers in ssh_config format.
 	SSHConfig string `option:"ssh_config"`
-	// SFTPMode specifies whether an SFTP server keeps a file after it is read. The omitempty tag keeps shared download
-	// keys compatible with those stored by earlier versions.
+	// SFTPMode specifies whether an SFTP server keeps a file after it is read. The stored keys of shared
+	// downloads depend on the omitempty tag.
 	SFTPMode SFTPMode `option:"sftp_mode" json:",omitempty"`
 	// InsecureTLS disables verification of the server's certificate. ProxyInsecure does the same for an HTTPS proxy.
 	InsecureTLS   bool `option:"insecure_tls"`

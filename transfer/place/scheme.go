@@ -28,7 +28,6 @@ var schemes = []*Scheme{
 	{
 		Name:           "az",
 		Kind:           Bucket,
-		Format:         7,
 		Immutable:      true,
 		Writes:         InParts,
 		Lists:          true,
@@ -40,7 +39,6 @@ var schemes = []*Scheme{
 	{
 		Name:           "gs",
 		Kind:           Bucket,
-		Format:         7,
 		Immutable:      true,
 		Writes:         InParts,
 		MinPart:        256 << 10,
@@ -118,7 +116,6 @@ var schemes = []*Scheme{
 		Port:    80,
 		Over:    "http",
 		Proxy:   HTTPProxy,
-		Format:  4,
 		Writes:  AsStream,
 		Lists:   true,
 		Removes: true,
@@ -130,7 +127,6 @@ var schemes = []*Scheme{
 		Over:    "https",
 		TLS:     true,
 		Proxy:   HTTPSProxy,
-		Format:  4,
 		Writes:  AsStream,
 		Lists:   true,
 		Removes: true,
@@ -142,7 +138,6 @@ var schemes = []*Scheme{
 		Over:         "https",
 		TLS:          true,
 		Proxy:        HTTPSProxy,
-		Format:       4,
 		Repositories: true,
 		Hashes:       true,
 		Immutable:    true,
@@ -216,9 +211,6 @@ type Scheme struct {
 	Chmods bool
 	// Lists is set if folders can be listed, and Removes if files can be removed.
 	Lists, Removes bool
-
-	// Format is the first version of the record format that supports the scheme, or 0 if all versions do.
-	Format uint32
 
 	// typeCode is set if a path may end in ";type=i" (RFC 1738).
 	typeCode bool

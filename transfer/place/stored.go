@@ -62,9 +62,8 @@ func escapeLocal(path string) string {
 // isEscape reports whether s begins with a percent escape.
 func isEscape(s string) bool { return len(s) >= 3 && s[0] == '%' && isHex(s[1]) && isHex(s[2]) }
 
-// Literal returns a file:// URL without escapes, and any other URL unchanged. Records use this form
-// for compatibility with versions that did not decode such URLs. The result must not be parsed
-// again.
+// Literal returns a file:// URL without escapes, and any other URL unchanged. Records use this form. The result must
+// not be parsed again.
 func Literal(url string) string {
 	if path, isFile := FilePath(url); isFile && strings.Contains(url, "%") {
 		return fileScheme + path

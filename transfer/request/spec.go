@@ -84,14 +84,14 @@ type Spec struct {
 	// Site records the object store endpoints in use when the transfer was created. It may be empty.
 	Site string `record:"site"`
 	// SourceMount and DestinationMount are the mount points of the local source and destination at creation time. They are empty
-	// if no particular disk is required or the job was created by an older version.
+	// if no particular disk is required.
 	SourceMount      string `record:"source_mount"`
 	DestinationMount string `record:"destination_mount"`
 	// SourceUUID and DestinationUUID identify the file systems of a local source and destination.
 	SourceUUID      string `record:"source_uuid"`
 	DestinationUUID string `record:"destination_uuid"`
 	// Settings is a hash of the settings of the command that created the transfer. It is zero if the transfer was created on a
-	// server or by an older version.
+	// server.
 	Settings Fingerprint `record:",inline"`
 	// SHA256 is the expected SHA-256 digest in lowercase hex, or "".
 	SHA256 string `record:"sha256"`
@@ -228,11 +228,6 @@ func (s *Spec) appendDefaultPlaces(places []place.Place) []place.Place {
 	return others.appendPlaces(places)
 }
 
-// HasHostLimits reports whether the user set request limits for the source or destination.
-func (s *Spec) HasHostLimits() bool {
-	return s.Source.HostLimits != place.HostLimits{} || s.Destination.HostLimits != place.HostLimits{}
-}
-
 // SendsLocalFiles reports whether the source is a local disk and the destination is a server or a bucket.
 func (s *Spec) SendsLocalFiles() bool {
 	return s.Source.Scheme().IsLocal() && !s.Destination.Scheme().IsLocal()
@@ -322,7 +317,7 @@ func (s *Spec) Piped() bool {
 	return s.Outgoing.Spooled && strings.HasSuffix(s.Source.URL(), PipeSuffix)
 }
 
-// NoObject is a ReplaceETag value that requires the destination not to exist. It is kept for backward compatibility.
+// NoObject is a ReplaceETag value that requires the destination not to exist.
 const NoObject = "-"
 
 // KeepsAttributes reports whether all attributes of the source object must be copied because the source is

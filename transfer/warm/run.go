@@ -69,7 +69,7 @@ func (m *machine) onFound(ev Found) {
 	if m.stopping {
 		return
 	}
-	m.recoverRun(ev.Missing, m.Now)
+	m.recoverRun(ev.Missing)
 	m.follow(m.pending())
 	m.removeObsolete()
 	switch {

@@ -83,9 +83,6 @@ func (v *Version) Remembered() *current.Remembered {
 		Source: current.Source{Validator: v.Validator, Requested: v.Requested, Size: v.Size},
 		Stored: v.Stored,
 	}
-	if r.Validator.Date.IsZero() {
-		r.Validator.Date = v.Time // records from earlier versions have only the run's start time
-	}
 	if v.HasCRC64 {
 		r.Checksums = append(r.Checksums, content.CRC64Checksum(v.CRC64))
 	}
@@ -182,14 +179,11 @@ func (s *State) plan(now time.Time) {
 
 // recoverRun prepares a loaded state for use by the node that took over the set. missing lists the downloads whose IDs
 // were saved but that were never created.
-func (s *State) recoverRun(missing []string, now time.Time) {
+func (s *State) recoverRun(missing []string) {
 	for _, id := range missing {
 		if item := s.awaiting(id); item != nil {
 			item.Transfer = ""
 		}
-	}
-	if s.Running { // earlier releases scheduled the next run only after finishing one
-		s.plan(s.Started.In(now.Location()))
 	}
 }
 

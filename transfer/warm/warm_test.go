@@ -192,7 +192,7 @@ func TestNextRunTakesOverDownloads(t *testing.T) {
 	for i := range s.Items {
 		s.Items[i].Transfer = s.Items[i].Name
 	}
-	s.recoverRun([]string{"uncreated"}, noon)
+	s.recoverRun([]string{"uncreated"})
 	s.beginRun(s.Next)
 	unwanted := s.setList([]ListEntry{{URL: "http://h/same?sig=2"}, {URL: "http://h/changed", Checksum: "md5:0"}, {URL: "http://h/uncreated"}}, withoutQuery)
 	if !slices.Equal(unwanted, []string{"changed", "gone"}) || !slices.Equal(s.pending(), []string{"same"}) || !s.Next.Equal(noon.Add(2*time.Minute)) {

@@ -32,7 +32,7 @@ import (
 
 // vaultScheme is the store's row in the table of schemes.
 var vaultScheme = place.Scheme{
-	Name: "vault", Kind: place.Bucket, Immutable: true, Format: 7,
+	Name: "vault", Kind: place.Bucket, Immutable: true,
 	Writes: place.InParts, Lists: true, Removes: true,
 }
 

@@ -78,8 +78,8 @@ func TestIdentitiesDoNotChange(t *testing.T) {
 	}
 }
 
-// transferIdentity returns the derived id of a requested transfer, the format of its record, and a hash
-// of its identity, its record and its message.
+// transferIdentity returns the derived id of a requested transfer, and a hash of its identity, its record and its
+// message.
 func transferIdentity(t *testing.T, m *pb.Transfer) string {
 	m.Id = "x"
 	spec, e := ToSpec(m)
@@ -91,7 +91,7 @@ func transferIdentity(t *testing.T, m *pb.Transfer) string {
 	}
 	spec.Site = "site"
 	r := record.NewTransfer(spec.ID)
-	_, envelope, err := r.Encode(&transfer.State{Spec: spec}, &recordpb.Owner{Node: "n"}, 1, clearSealer{})
+	_, _, err := r.Encode(&transfer.State{Spec: spec}, &recordpb.Owner{Node: "n"}, 1, clearSealer{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func transferIdentity(t *testing.T, m *pb.Transfer) string {
 	shown.Source.QueryHidden = nil // the mark is newer than the file, and is no part of an identity
 	id := request.DeriveID(spec.Source.URL(), spec.Destination.URL())
 	sum := shortHash(spec.Identity(), wire(t, r.Body.GetSpec()), wire(t, r.Secret), wire(t, shown.GetSource()), wire(t, shown.GetDestination()))
-	return fmt.Sprintf("%.9s/%d/%s", id, envelope.GetFormat(), sum)
+	return fmt.Sprintf("%.9s/%s", id, sum)
 }
 
 // syncIdentity returns the derived name of a requested sync, and a hash of its stored settings and of the

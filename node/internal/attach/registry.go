@@ -160,7 +160,7 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 			return c.backends, true
 		case f.Identity != "" && f.Identity == spec.Settings.Identity:
 			fallback = c
-		case spec.Settings == request.Fingerprint{} && !c.namesOtherServer(spec): // a record from an earlier version
+		case spec.Settings == request.Fingerprint{} && !c.namesOtherServer(spec): // no command created the transfer
 			fallback = c
 		}
 	}

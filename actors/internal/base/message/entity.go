@@ -70,8 +70,7 @@ const (
 	OpInterrupt = "interrupt"
 	// OpExplain is like OpGet for a batch, but includes the limits that are slowing down its small files.
 	OpExplain = "explain"
-	// OpBatchEnded notifies a sync that one of its batches finished. The string value is kept for compatibility with
-	// nodes running earlier releases.
+	// OpBatchEnded notifies a sync that one of its batches finished.
 	OpBatchEnded = "task-ended"
 )
 

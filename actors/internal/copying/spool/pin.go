@@ -97,9 +97,6 @@ func TakePins(spec, existing *request.Spec) bool {
 	to := &spec.Outgoing
 	from := &existing.Outgoing
 	to.SourcePin = from.SourcePin
-	if from.Name == "" {
-		to.Name = "" // created by an older release, without a name
-	}
 	to.Form.Boundary = from.Form.Boundary
 	to.Form.Parts = append([]request.FormPart(nil), to.Form.Parts...)
 	for i := range to.Form.Parts {

@@ -62,7 +62,7 @@ func (s *Requests) attemptFailingTask(ctx context.Context, id string) (Completio
 }
 
 func (s *Requests) createCompletion(ctx context.Context, op string, state completion.State) (Completion, bool, error) {
-	if e := s.checkTask(namespace.Of(state.Spec.ID), state.Spec.Task, record.CompletionFormat(&state.Spec)); e != nil {
+	if e := s.checkTask(namespace.Of(state.Spec.ID), state.Spec.Task); e != nil {
 		return Completion{}, false, e
 	}
 	body := &recordpb.CompletionGroup{}
@@ -110,9 +110,6 @@ func (s *Requests) CancelCompletion(ctx context.Context, id string) (Completion,
 	err := entity.Ask(ctx, s.cluster, completionAt(id), message.OpCancel, &clusterpb.Empty{}, nil)
 	if err == nil || (errcode.Has(err, errcode.State) && s.cancelWaitingTask(ctx, id)) {
 		return s.Completion(ctx, id)
-	}
-	if backend.AsError(err).Message == entity.Unreadable(message.OpCancel).Message {
-		err = errcode.Errorf(errcode.State, "cannot cancel completion group %s: its node runs an older version; upgrade or drain the older nodes", id)
 	}
 	return Completion{}, err
 }

@@ -124,7 +124,7 @@ func (f *fixture) start() {
 		}
 		return taskactor.New(tasks, start)
 	})
-	allow := func(string, *task.Spec, uint32) *errcode.Error { return nil }
+	allow := func(string, *task.Spec) *errcode.Error { return nil }
 	f.requests = groups.NewRequests(node, shared.Records.Sealer, nil, allow, time.Minute)
 }
 

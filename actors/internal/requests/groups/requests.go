@@ -20,16 +20,15 @@ type Requests struct {
 	cluster   Router
 	sealer    record.Sealer
 	rollbacks *record.Rollbacks
-	// checkTask rejects a new or updated task if the access rules forbid it or some node does not support its record
-	// format.
-	checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error
+	// checkTask rejects a new or updated task if the access rules forbid it.
+	checkTask func(ns string, spec *task.Spec) *errcode.Error
 	// timeout is how long a request waits for an entity that is migrating to another node.
 	timeout time.Duration
 }
 
 // NewRequests returns a Requests for a cluster. checkTask is applied to every new or updated task. timeout is how long
 // a request waits for an entity that is migrating.
-func NewRequests(cluster Router, sealer record.Sealer, rollbacks *record.Rollbacks, checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error, timeout time.Duration) *Requests {
+func NewRequests(cluster Router, sealer record.Sealer, rollbacks *record.Rollbacks, checkTask func(ns string, spec *task.Spec) *errcode.Error, timeout time.Duration) *Requests {
 	return &Requests{cluster: cluster, sealer: sealer, rollbacks: rollbacks, checkTask: checkTask, timeout: timeout}
 }
 

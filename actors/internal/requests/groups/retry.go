@@ -135,7 +135,7 @@ func (s *Requests) adopted(ctx context.Context, c Completion, unsuccessful int) 
 
 // noteRetry checks whether a failed group has a retry group and, if so, notifies the failed group so that it no longer
 // needs attention. It is called on every read, because the node that created the retry group may have crashed before
-// doing this or may be running an older release. Errors are ignored because the next read tries again.
+// doing this. Errors are ignored because the next read tries again.
 func (s *Requests) noteRetry(ctx context.Context, g *completion.State) {
 	if !g.AwaitsRetry() {
 		return

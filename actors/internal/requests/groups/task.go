@@ -70,7 +70,7 @@ func (s *Requests) CancelTask(ctx context.Context, id string) (Task, error) {
 // UpdateTask changes the webhook that a task calls: see task.Update.
 func (s *Requests) UpdateTask(ctx context.Context, id string, spec task.Spec) (Task, error) {
 	if spec.URL != "" {
-		if e := s.checkTask(namespace.Of(id), &spec, record.TaskFormat(&spec)); e != nil {
+		if e := s.checkTask(namespace.Of(id), &spec); e != nil {
 			return Task{}, e
 		}
 	}

@@ -80,7 +80,7 @@ func fromAll[P any](
 	if topology == nil {
 		return nil, record.NotHere("")
 	}
-	// Skip nodes running an older version, since they would omit records that they cannot decode.
+	// Skip outdated nodes, since they would omit records that they cannot decode.
 	others := slices.DeleteFunc(topology.Others(l.cfg.Node), func(m placement.Member) bool {
 		return m.Impairment == placement.Outdated && topology.Sidelined(&m)
 	})

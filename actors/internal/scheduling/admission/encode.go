@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"godwit/actors/record/upgrade"
 	"godwit/internal/hostgate"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/hostlimit"
@@ -17,16 +18,16 @@ func encodeDemands(demands []demand) *clusterpb.HostLimitCall {
 	out := &clusterpb.HostLimitCall{}
 	for _, d := range demands {
 		wire := &clusterpb.HostDemand{
-			Host:        d.host,
-			Transfers:   int32(d.jobs),
-			Running:     int32(d.connections),
-			Quota:       int64(d.quota),
-			Stated:      encodeLimits(d.configured),
-			RequestRate: d.rate,
-			WantedRate:  d.wantedRate,
-			Warnings:    encodeWarnings(d.warnings),
+			Host:            d.host,
+			Transfers:       int32(d.jobs),
+			Running:         int32(d.connections),
+			Quota:           int64(d.quota),
+			Stated:          encodeLimits(d.configured),
+			RequestRate:     d.rate,
+			WantedRate:      d.wantedRate,
+			Warnings:        encodeWarnings(d.warnings),
+			LoginsBusyUntil: encodePauses(d.pauses),
 		}
-		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(d.pauses)
 		for _, c := range d.claims {
 			wire.Claims = append(wire.Claims, &clusterpb.HostDemand_Claim{
 				Namespace: c.name,
@@ -47,7 +48,7 @@ func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 			host:        d.GetHost(),
 			jobs:        int(d.GetTransfers()),
 			connections: int(d.GetRunning()),
-			pauses:      decodePauses(d.GetBusyUntil(), d.GetLoginsBusyUntil()),
+			pauses:      decodePauses(upgrade.Pauses(d)),
 			quota:       int(d.GetQuota()),
 			configured:  decodeLimits(d.GetStated()),
 			rate:        d.GetRequestRate(),
@@ -70,16 +71,15 @@ func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 	out := &clusterpb.HostLimitResult{}
 	for _, l := range leases {
-		wire := &clusterpb.HostLease{
-			Host:        l.host,
-			Connections: int32(l.connections),
-			Surplus:     l.overShare,
-			Stated:      encodeLimits(l.configured),
-			RequestRate: l.rate,
-			Warnings:    encodeWarnings(l.warnings),
-		}
-		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(l.pauses)
-		out.Leases = append(out.Leases, wire)
+		out.Leases = append(out.Leases, &clusterpb.HostLease{
+			Host:            l.host,
+			Connections:     int32(l.connections),
+			Surplus:         l.overShare,
+			Stated:          encodeLimits(l.configured),
+			RequestRate:     l.rate,
+			Warnings:        encodeWarnings(l.warnings),
+			LoginsBusyUntil: encodePauses(l.pauses),
+		})
 	}
 	return out
 }
@@ -93,27 +93,23 @@ func decodeLeases(r *clusterpb.HostLimitResult) []lease {
 			rate:        l.GetRequestRate(),
 			configured:  decodeLimits(l.GetStated()),
 			warnings:    decodeWarnings(l.GetWarnings()),
-			pauses:      decodePauses(l.GetBusyUntil(), l.GetLoginsBusyUntil()),
+			pauses:      decodePauses(upgrade.Pauses(l)),
 			overShare:   l.GetSurplus(),
 		})
 	}
 	return out
 }
 
-// encodePauses encodes Retry-After delays. The host-wide delay has its own field, because older versions read only that one.
-func encodePauses(p pauses) (ofEveryone *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) {
-	ofLogins = map[string]*timestamppb.Timestamp{}
+func encodePauses(p pauses) map[string]*timestamppb.Timestamp {
+	out := map[string]*timestamppb.Timestamp{}
 	for login, until := range p {
-		if login != everyone {
-			ofLogins[login] = timestamppb.New(until)
-		}
+		out[login] = timestamppb.New(until)
 	}
-	return timestamppb.New(p[everyone]), ofLogins
+	return out
 }
 
-func decodePauses(ofEveryone *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) (p pauses) {
-	p = p.merge(pauses{everyone: ofEveryone.AsTime()})
-	for login, until := range ofLogins {
+func decodePauses(wire map[string]*timestamppb.Timestamp) (p pauses) {
+	for login, until := range wire {
 		p = p.merge(pauses{login: until.AsTime()})
 	}
 	return p

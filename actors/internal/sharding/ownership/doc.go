@@ -78,7 +78,7 @@
 // Two nodes can still run the same shard for up to 5 s if a live node is revoked because its port refused connections.
 // Abandoned jobs may still be running when the next owner starts, and a request can be delayed after passing the Guard.
 // Every record write is therefore conditional as well, so only one node can publish a result. history_test.go simulates
-// these rules, including mixed-version clusters, and violates each rule once to verify that the simulation detects it.
+// these rules, and violates each rule once to verify that the simulation detects it.
 //
 // # Reading order
 //

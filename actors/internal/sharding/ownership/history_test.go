@@ -58,8 +58,6 @@ const (
 	plain scenario = iota
 	// rejectingFirewall: a node that cannot reach another finds its port closed.
 	rejectingFirewall
-	// mixedVersions: half of the nodes know neither revocation nor idle leases.
-	mixedVersions
 	// storeOutages: the only faults are store outages that affect all nodes, and false suspicions.
 	storeOutages
 	// onlyOutages is like storeOutages without suspicions, so that no shard has a reason to move.
@@ -99,8 +97,6 @@ const (
 	forgottenRefusal
 	// blindPublish publishes without a conditional write of the record.
 	blindPublish
-	// honestTimeout lets older versions see the real timeout of a lease.
-	honestTimeout
 	// silentLoss does not announce the loss of the store.
 	silentLoss
 	// requestWithoutStore requests the shards of a node that has lost the store.
@@ -196,7 +192,7 @@ func simulate(seed uint64, faults []fault, s scenario, broken brokenRule) string
 		rand: rand.New(rand.NewPCG(seed, 0)), scenario: s, broken: broken, now: time.Unix(1e9, 0), table: make(Table, historyShards),
 	}
 	for i := range w.nodes {
-		w.nodes[i] = &simNode{simulation: w, number: i, old: s == mixedVersions && i%2 == 0}
+		w.nodes[i] = &simNode{simulation: w, number: i}
 		w.nodes[i].restart()
 	}
 	start := w.now
@@ -309,7 +305,6 @@ func TestBrokenRulesAreFound(t *testing.T) {
 		"outage counts":         {storeOutages, outageCounts},
 		"forgotten refusal":     {rejectingFirewall, forgottenRefusal},
 		"blind publish":         {rejectingFirewall, blindPublish},
-		"honest timeout":        {mixedVersions, honestTimeout},
 		"silent loss":           {lastingFaults, silentLoss},
 		"request without store": {onlyOutages, requestWithoutStore},
 	} {

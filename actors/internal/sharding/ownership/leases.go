@@ -11,30 +11,19 @@ import (
 	"godwit/storage"
 )
 
-const (
-	// defaultLeaseTimeout applies to leases that do not specify a timeout.
-	defaultLeaseTimeout = 10 * time.Second
-	// neverExpires is written to a lease's Timeout field so that older versions, which read that field, never consider
-	// the lease expired. They would take over its shards without revoking it, and this node could then renew the lease
-	// and resume jobs in shards that it had already lost.
-	neverExpires = 365 * 24 * time.Hour
-)
+// defaultLeaseTimeout applies to leases that do not specify an expiry.
+const defaultLeaseTimeout = 10 * time.Second
 
-// SetTimeout sets a lease's Timeout and Expiry fields. timeout is how long the node may keep working without renewing
-// the lease.
+// SetTimeout sets a lease's expiry. timeout is how long the node may keep working without renewing the lease.
 func SetTimeout(lease *recordpb.Lease, timeout time.Duration) {
-	lease.Timeout = durationpb.New(neverExpires)
 	lease.Expiry = durationpb.New(timeout * 3 / 2)
 }
 
 // expiry returns how long a lease must go without renewal before it may be revoked. By then, its node has suspended its
 // jobs.
 func expiry(lease *recordpb.Lease) time.Duration {
-	switch {
-	case lease.GetExpiry() != nil:
+	if lease.GetExpiry() != nil {
 		return lease.GetExpiry().AsDuration()
-	case lease.GetTimeout() != nil:
-		return lease.GetTimeout().AsDuration() * 3 / 2
 	}
 	return defaultLeaseTimeout * 3 / 2
 }

@@ -250,8 +250,7 @@ func (mgr *Manager) readTable(ctx context.Context) error {
 	rec, err := mgr.cfg.Records.Get(ctx, Key)
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
-		// There is no ownership table because the store is new or was written by an older version, so all shards are
-		// free.
+		// No node has written the ownership table yet, so all shards are free.
 		mgr.table = make(Table, mgr.cfg.Shards)
 		mgr.record = nil
 		mgr.version = ""

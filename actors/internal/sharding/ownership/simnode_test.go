@@ -4,8 +4,6 @@ import (
 	"strconv"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 )
@@ -20,10 +18,7 @@ type finish struct {
 type simNode struct {
 	*simulation
 	number, lives int
-	// old means that the node stops when its lease is late, and takes shards without revoking
-	// leases.
-	old  bool
-	dead bool
+	dead          bool
 	// The times until which faults last.
 	pausedTo, cutTo, blindTo, left, noWorkTo, barredTo time.Time
 	blind                                              [historyNodes]bool
@@ -93,9 +88,6 @@ func (p *simNode) step() {
 	if !p.idle && p.now.Sub(p.due) >= leaseTimeout {
 		p.late = p.now
 		p.impaired = true
-		if p.old && !p.renewed.IsZero() {
-			p.restart()
-		}
 	}
 	for shard, f := range p.finishing {
 		if !p.now.Before(f.at) {
@@ -132,7 +124,7 @@ func (p *simNode) keepLease() bool {
 		p.polled = p.now
 		p.poked = p.leases[p.number].version != p.leaseVersion
 	}
-	switch rests := !p.old && !p.poked && p.now.Before(p.noWorkTo) && !p.now.Before(p.blindTo); {
+	switch rests := !p.poked && p.now.Before(p.noWorkTo) && !p.now.Before(p.blindTo); {
 	case p.idle && !rests:
 		p.idle = false
 		p.idleWritten = false
@@ -151,7 +143,7 @@ func (p *simNode) keepLease() bool {
 
 func (p *simNode) renew() {
 	stored := &p.leases[p.number]
-	if stored.GetIncarnation() == p.self.Incarnation && stored.GetRevokedBy() != "" && !p.old && p.broken != blindRenewal {
+	if stored.GetIncarnation() == p.self.Incarnation && stored.GetRevokedBy() != "" && p.broken != blindRenewal {
 		p.portRefused = stored.GetPortRefused() && p.broken != forgottenRefusal
 		p.restart()
 		return
@@ -160,13 +152,7 @@ func (p *simNode) renew() {
 		Node: p.self.Node, Incarnation: p.self.Incarnation, Renewals: stored.GetRenewals() + 1, Idle: p.idle, PortRefused: p.portRefused,
 	}
 	SetTimeout(lease, leaseTimeout)
-	switch {
-	case p.old:
-		lease.Timeout = durationpb.New(leaseTimeout)
-		lease.Expiry = nil
-	case p.broken == honestTimeout:
-		lease.Timeout = durationpb.New(leaseTimeout)
-	case p.broken == shortExpiry:
+	if p.broken == shortExpiry {
 		SetTimeout(lease, leaseTimeout/3)
 	}
 	*stored = storedLease{lease, stored.version + 1}
@@ -218,12 +204,12 @@ func (p *simNode) reaches(i int) bool {
 	return i == p.number || (!p.nodes[i].dead && (!p.blind[i] || !p.now.Before(p.blindTo)))
 }
 
-// lacksStore reports whether a node announces that it has lost the store. Earlier versions do not.
-func (p *simNode) lacksStore() bool { return p.impaired && !p.old && p.broken != silentLoss }
+// lacksStore reports whether a node announces that it has lost the store.
+func (p *simNode) lacksStore() bool { return p.impaired && p.broken != silentLoss }
 
 // bars reports whether this node denies shards to another node, which itself wants them.
 func (p *simNode) bars(o Owner) bool {
-	return !p.old && o.Node != p.self.Node && p.now.Before(p.node(o).barredTo)
+	return o.Node != p.self.Node && p.now.Before(p.node(o).barredTo)
 }
 
 // suspects reports whether the lease of an owner is examined. A pause or the loss of the store is noticed
@@ -261,7 +247,7 @@ func (p *simNode) writeLeases() {
 	for i, other := range p.nodes {
 		seen := p.seen[other.self.Node]
 		stored := &p.leases[i]
-		if p.old || seen == nil || !p.mayWrite() {
+		if seen == nil || !p.mayWrite() {
 			continue
 		}
 		o := Owner{other.self.Node, seen.Lease.GetIncarnation()}
@@ -299,12 +285,7 @@ func (p *simNode) ended(o Owner) bool {
 		return false
 	}
 	e := p.evidence(o)
-	seen := p.seen[o.Node]
 	decision := p.seen.judge(o, e)
-	if p.old && seen != nil && seen.Lease.GetIncarnation() == o.Incarnation {
-		expired := seen.readAt.Sub(seen.unchangedSince) >= seen.Lease.GetTimeout().AsDuration()*3/2
-		return seen.Lease.GetReleased() || e.Refused || expired
-	}
 	return decision == Ended || (decision == revoke && p.broken == noRevocation)
 }
 
@@ -356,7 +337,7 @@ func (p *simNode) view() *view {
 	best := make([]int, historyShards)
 	members := map[string]Owner{}
 	for i, other := range p.nodes {
-		if !p.reaches(i) || other.leaving() || p.bars(other.self) || (other.lacksStore() && !p.old) {
+		if !p.reaches(i) || other.leaving() || p.bars(other.self) || other.lacksStore() {
 			continue
 		}
 		members[other.self.Node] = other.self
@@ -366,9 +347,6 @@ func (p *simNode) view() *view {
 				best[n] = score
 			}
 		}
-	}
-	if p.old {
-		clear(members)
 	}
 	return &view{
 		Proposed: proposed, Yields: p.yields, Ended: p.ended,

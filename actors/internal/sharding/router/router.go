@@ -66,11 +66,6 @@ const recordFallbackDelay = time.Second
 // Request sends a request to the transfer's owner. Requests that were not executed or are idempotent are retried
 // until RouteTimeout.
 func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
-	if create, ok := msg.(*message.Create); ok {
-		if err := rt.RequireFormat(func() uint32 { return record.TransferFormat(&create.State) }); err != nil {
-			return nil, err
-		}
-	}
 	retryCtx, cancel := rt.withRouteTimeout(ctx, timeoutFor(msg, rt.cfg.RouteTimeout))
 	defer cancel()
 	began := time.Now()

@@ -186,24 +186,6 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 	return *m, nil
 }
 
-// RequireFormat returns an error if a new record's format is too new for some member. Writing such a record would make
-// that member lose its shards and would prevent a downgrade to its version. The format function is called only if some
-// member runs an older version.
-func (rt *Router) RequireFormat(format func() uint32) *errcode.Error {
-	t := rt.Topology()
-	if t == nil {
-		return nil
-	}
-	for _, m := range t.Members {
-		older := m.Serves() && m.Format != 0 && m.Format < record.NewestFormat
-		if older && format() > max(m.Format, t.Format()) {
-			return errcode.Errorf(errcode.NodeOutdated, "node %s runs version %s, which is too old: job needs record format %d, node supports up to %d",
-				m.Name, m.Version, format(), m.Format)
-		}
-	}
-	return nil
-}
-
 // freeFor returns the default owner of the shard that id belongs to. It is used when the shard has no known owner,
 // since that member is the one that will acquire it.
 func freeFor(r *routes, id string) (placement.Member, *errcode.Error) {

@@ -3,13 +3,12 @@ package create
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"path"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/record/upgrade"
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
@@ -56,7 +55,7 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 			want.Filter.Include = []string{"**"}
 		}
 	}
-	want.Name = earlierName(b.flagSet.Name(), source, want)
+	want.Name = upgrade.SyncName(b.flagSet.Name(), source, want)
 	if b.ifExists == "overwrite" && !b.OnlyNewer && !want.GetUpdate() && len(want.GetTemplate().GetObjectHeaders()) > 0 {
 		proto.Merge(want.GetTemplate(), &pb.Transfer{Labels: map[string]string{plan.RewriteLabel: "true"}})
 	}
@@ -72,20 +71,4 @@ func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.
 	name, err := s.NameSync(ctx, &pb.NameSyncRequest{Sync: want, Command: b.flagSet.Name()})
 	want.Name = name
 	return err
-}
-
-// earlierName computes the name that release 0.5.0 would have given to a one-off sync, so that the node can resume a
-// sync which that release left unfinished. The algorithm must not change.
-func earlierName(command, source string, want *pb.Sync) string {
-	from := want.GetTemplate().GetSource()
-	to := want.GetTemplate().GetDestination()
-	folder := from.GetUrl()
-	if place.SchemeOf(folder).IsLocal() && from.GetRemote() == "" && !strings.Contains(source, "://") {
-		folder = strings.TrimSuffix(folder, "/.")
-	}
-	identity := []string{from.GetRemote(), place.RedactLocation(folder), to.GetRemote(), place.RedactLocation(to.GetUrl())}
-	identity = append(identity, want.GetFilter().GetInclude()...)
-	identity = append(identity, want.GetFilter().GetFiles()...)
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))
-	return fmt.Sprintf("%s-%x", command, sum[:8])
 }

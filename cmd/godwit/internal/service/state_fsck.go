@@ -21,7 +21,7 @@ func newStateFsck(a *cli.App) *cobra.Command {
 		Use:   "fsck",
 		Short: "Check all records and find leftover transfer data",
 		Long: `Check all records of a state store, and report those that are damaged or refer to a missing record.
-Nodes may keep running. Records that prevent a downgrade are listed by format version.
+Nodes may keep running.
 
 The command also reports leftovers that are older than 24 hours: partial files, multipart uploads and
 temporary upload data that no record refers to. It searches the file roots and the buckets used by
@@ -71,30 +71,11 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
 	fmt.Fprintf(w, "state store: %s\n", cli.Printable(r.Store))
 	writeFindings(a, w, r.Findings)
-	writeFormats(w, r.Formats)
 	var counts []string
 	for _, kind := range slices.Sorted(maps.Keys(r.Records)) {
 		counts = append(counts, fmt.Sprintf("%s %d", kind, r.Records[kind]))
 	}
 	fmt.Fprintf(w, "%s; %s\n", strings.Join(counts, ", "), cli.Counted(len(r.Findings), "finding", "findings"))
-}
-
-// maxNamedByFormat is the maximum number of records listed per format in text output.
-const maxNamedByFormat = 20
-
-// writeFormats prints the records that would prevent a downgrade to an older version, grouped by record format, newest
-// first.
-func writeFormats(w io.Writer, formats map[uint32][]string) {
-	for _, format := range slices.Backward(slices.Sorted(maps.Keys(formats))) {
-		keys := formats[format]
-		fmt.Fprintf(w, "Downgrading to a version that does not support format %d is blocked by %s:\n", format, cli.Counted(len(keys), "record", "records"))
-		for _, key := range keys[:min(len(keys), maxNamedByFormat)] {
-			fmt.Fprintf(w, "  %s\n", cli.Printable(statestore.DescribeKey(key)))
-		}
-		if more := len(keys) - maxNamedByFormat; more > 0 {
-			fmt.Fprintf(w, "  and %d more (use -o json to list all)\n", more)
-		}
-	}
 }
 
 func writeFindings(a *cli.App, w io.Writer, findings []statestore.Finding) {

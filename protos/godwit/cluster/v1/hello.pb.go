@@ -31,9 +31,9 @@ type Hello struct {
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
 	// The name of a file to look for in each of the roots.
 	Marker string `protobuf:"bytes,3,opt,name=marker,proto3" json:"marker,omitempty"`
-	// The ids of the sender's secrets keys, of which the first seals; empty for versions with a single key.
+	// The ids of the sender's secrets keys, of which the first seals.
 	Keys []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
-	// The newest record format that the sender can run; absent in versions up to format 4.
+	// As in Meta.
 	Format uint32 `protobuf:"varint,20,opt,name=format,proto3" json:"format,omitempty"`
 	// The sender has stored the identity of a file root.
 	RootsChanged  bool `protobuf:"varint,40,opt,name=roots_changed,json=rootsChanged,proto3" json:"roots_changed,omitempty"`
@@ -130,7 +130,7 @@ type HelloResult struct {
 	// As in Meta.
 	HostLimits uint32   `protobuf:"fixed32,31,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
 	Settings   []uint32 `protobuf:"fixed32,32,rep,packed,name=settings,proto3" json:"settings,omitempty"`
-	// The names of the member's commands; absent in versions up to 0.9.0.
+	// The names of the member's commands.
 	Commands      []string `protobuf:"bytes,33,rep,name=commands,proto3" json:"commands,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -4,8 +4,8 @@
 // 	protoc        v3.21.12
 // source: godwit/cluster/v1/meta.proto
 
-// The messages that nodes exchange by gossip. They are not part of the public API, but the next and
-// the previous version read them, so fields are only added.
+// The messages that nodes exchange by gossip. They are not part of the public API, but a cluster is
+// upgraded one node at a time, so a field number is never reused.
 
 package clusterv1
 
@@ -46,16 +46,16 @@ type Meta struct {
 	// The node is not a member yet: it is still checking that it belongs in this cluster.
 	Joining bool `protobuf:"varint,10,opt,name=joining,proto3" json:"joining,omitempty"`
 	// Values that all nodes of a cluster share: the identity of the state store, the number of
-	// shards, and the protocol version. The protocol version increases when the previous release
-	// could not read the records or handle the requests of the new release.
+	// shards, and the protocol version. The protocol version increases only for a change that
+	// requires all nodes to stop together.
 	ClusterId string `protobuf:"bytes,11,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Shards    uint32 `protobuf:"varint,12,opt,name=shards,proto3" json:"shards,omitempty"`
 	Protocol  uint32 `protobuf:"varint,13,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	// Why the node cannot work; see placement.Impairment.
 	Impairment string `protobuf:"bytes,14,opt,name=impairment,proto3" json:"impairment,omitempty"`
-	// The newest record format that the node can run; absent in versions up to format 4.
+	// The newest record format that the node can run. Each release increases it by one.
 	Format uint32 `protobuf:"varint,15,opt,name=format,proto3" json:"format,omitempty"`
-	// Cluster.format, as the node has last read or written it.
+	// The record format that the node writes, which all members must be able to run; 0 until the node is admitted.
 	ClusterFormat uint32 `protobuf:"varint,16,opt,name=cluster_format,json=clusterFormat,proto3" json:"cluster_format,omitempty"`
 	// The cause of the impairment, for operators.
 	Cause string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`

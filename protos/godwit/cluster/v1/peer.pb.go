@@ -2236,13 +2236,14 @@ type HostDemand struct {
 	// that those transfers may use.
 	Transfers int32 `protobuf:"varint,2,opt,name=transfers,proto3" json:"transfers,omitempty"`
 	Running   int32 `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
-	// The host has asked the caller to send no requests before this time.
+	// Not written. Only package upgrade reads it.
 	BusyUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
 	// How many jobs of the namespace may run on all nodes together; 0 for a host.
 	Quota int64 `protobuf:"varint,5,opt,name=quota,proto3" json:"quota,omitempty"`
 	// Empty if all jobs belong to the default namespace.
 	Claims []*HostDemand_Claim `protobuf:"bytes,6,rep,name=claims,proto3" json:"claims,omitempty"`
-	// Like busy_until, for the requests of one login. The keys are keyed hashes of credentials, or "anonymous".
+	// The host has asked the caller to send no requests before these times. The keys are keyed hashes of credentials,
+	// "anonymous", or "" for all logins.
 	LoginsBusyUntil map[string]*timestamppb.Timestamp `protobuf:"bytes,7,rep,name=logins_busy_until,json=loginsBusyUntil,proto3" json:"logins_busy_until,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The limits for all nodes in the caller's settings.
 	Stated *HostLimits `protobuf:"bytes,8,opt,name=stated,proto3" json:"stated,omitempty"`
@@ -2532,8 +2533,9 @@ type HostLease struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Host  string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
 	// How many connections the caller may open to the host.
-	Connections int32                  `protobuf:"varint,2,opt,name=connections,proto3" json:"connections,omitempty"`
-	BusyUntil   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
+	Connections int32 `protobuf:"varint,2,opt,name=connections,proto3" json:"connections,omitempty"`
+	// Not written. Only package upgrade reads it.
+	BusyUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
 	// The namespaces that have more than their share of the connections, while another has less.
 	Surplus         []string                          `protobuf:"bytes,4,rep,name=surplus,proto3" json:"surplus,omitempty"`
 	LoginsBusyUntil map[string]*timestamppb.Timestamp `protobuf:"bytes,5,rep,name=logins_busy_until,json=loginsBusyUntil,proto3" json:"logins_busy_until,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -2871,7 +2873,7 @@ type EntityListCall struct {
 	Limit int32                  `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Empty for the default namespace.
 	Namespace string `protobuf:"bytes,4,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Omits the entities that are known to need no attention. Earlier versions ignore it.
+	// Omits the entities that are known to need no attention.
 	NeedsAttention bool `protobuf:"varint,160,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -50,9 +50,7 @@ type Batch struct {
 	// Why the batch ended with pending entries, unless it was canceled.
 	Error *Error `protobuf:"bytes,16,opt,name=error,proto3" json:"error,omitempty"`
 	// The transfers that the batch may have created for large files.
-	Transfers []string `protobuf:"bytes,17,rep,name=transfers,proto3" json:"transfers,omitempty"`
-	// The record format that the sealed settings need; 0 for a format below 5.
-	MinFormat     uint32 `protobuf:"varint,18,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
+	Transfers     []string `protobuf:"bytes,17,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -183,13 +181,6 @@ func (x *Batch) GetTransfers() []string {
 		return x.Transfers
 	}
 	return nil
-}
-
-func (x *Batch) GetMinFormat() uint32 {
-	if x != nil {
-		return x.MinFormat
-	}
-	return 0
 }
 
 // BatchStatus is the response to all requests to a batch, except to its deletion.
@@ -323,7 +314,7 @@ var File_godwit_record_v1_batch_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_batch_proto_rawDesc = "" +
 	"\n" +
-	"\x1cgodwit/record/v1/batch.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x97\x04\n" +
+	"\x1cgodwit/record/v1/batch.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfe\x03\n" +
 	"\x05Batch\x12\x12\n" +
 	"\x04sync\x18\x01 \x01(\tR\x04sync\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\x03R\x03run\x124\n" +
@@ -339,9 +330,7 @@ const file_godwit_record_v1_batch_proto_rawDesc = "" +
 	"\bfinished\x18\r \x01(\v2\x16.godwit.record.v1.PageR\bfinished\x121\n" +
 	"\x06result\x18\x0f \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\x12-\n" +
 	"\x05error\x18\x10 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
-	"\ttransfers\x18\x11 \x03(\tR\ttransfers\x12\x1d\n" +
-	"\n" +
-	"min_format\x18\x12 \x01(\rR\tminFormat\"\xd2\x02\n" +
+	"\ttransfers\x18\x11 \x03(\tR\ttransfersJ\x04\b\x12\x10\x13\"\xd2\x02\n" +
 	"\vBatchStatus\x120\n" +
 	"\x06counts\x18\x01 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12\x18\n" +

@@ -156,9 +156,9 @@ type EndedRecord struct {
 	Urls            string `protobuf:"bytes,16,opt,name=urls,proto3" json:"urls,omitempty"`
 	Acknowledged    bool   `protobuf:"varint,17,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	Joined          bool   `protobuf:"varint,18,opt,name=joined,proto3" json:"joined,omitempty"`
-	// The kind of a transfer as users see it; empty in summaries of earlier versions.
+	// The kind of a transfer as users see it. It may be empty.
 	TransferKind string `protobuf:"bytes,140,opt,name=transfer_kind,json=transferKind,proto3" json:"transfer_kind,omitempty"`
-	// The node from which the transfer was last taken over; empty in summaries of earlier versions.
+	// The node from which the transfer was last taken over. It may be empty.
 	TakenFrom     string `protobuf:"bytes,141,opt,name=taken_from,json=takenFrom,proto3" json:"taken_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

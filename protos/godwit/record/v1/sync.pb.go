@@ -49,14 +49,14 @@ type Sync struct {
 	// The process of a command has ended, and its runs wait for another command.
 	Interrupted bool         `protobuf:"varint,16,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
 	Preview     *SyncPreview `protobuf:"bytes,17,opt,name=preview,proto3" json:"preview,omitempty"`
-	// The record only holds a preview. Its settings have dry_run, so that earlier versions copy nothing.
+	// The record only holds a preview. Its settings have dry_run.
 	Draft        bool              `protobuf:"varint,18,opt,name=draft,proto3" json:"draft,omitempty"`
 	SourceChange *SyncSourceChange `protobuf:"bytes,19,opt,name=source_change,json=sourceChange,proto3" json:"source_change,omitempty"`
-	// The record format that the sealed settings need; 0 for a format below 5.
+	// Not written. Only package upgrade reads it.
 	MinFormat uint32 `protobuf:"varint,20,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	// The caller who last changed the settings.
 	ConfiguredBy string `protobuf:"bytes,21,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
-	// The user name of configured_by, for display only. Earlier versions drop it.
+	// The user name of configured_by, for display only.
 	ConfiguredByUser string `protobuf:"bytes,310,opt,name=configured_by_user,json=configuredByUser,proto3" json:"configured_by_user,omitempty"`
 	// Hashes of the user names with which the index was made; empty if they are not known.
 	SourceUser      string `protobuf:"bytes,30,opt,name=source_user,json=sourceUser,proto3" json:"source_user,omitempty"`
@@ -66,28 +66,27 @@ type Sync struct {
 	QueuedScope *SyncScope `protobuf:"bytes,33,opt,name=queued_scope,json=queuedScope,proto3" json:"queued_scope,omitempty"`
 	// The folders of a move are known not to be one under different names.
 	Apart bool `protobuf:"varint,34,opt,name=apart,proto3" json:"apart,omitempty"`
-	// Set for every move and feed. Earlier versions omit it, so that any of their events may be open.
+	// Set for every move and feed.
 	OpenEvents *SyncOpenEvents `protobuf:"bytes,45,opt,name=open_events,json=openEvents,proto3" json:"open_events,omitempty"`
 	// The preview that the queued run is bound to.
 	QueuedBinding *SyncBinding `protobuf:"bytes,50,opt,name=queued_binding,json=queuedBinding,proto3" json:"queued_binding,omitempty"`
-	// The history before the last run, newest first. Earlier versions drop it, and remove its pages.
+	// The history before the last run, newest first.
 	Past []*SyncPastRun `protobuf:"bytes,80,rep,name=past,proto3" json:"past,omitempty"`
-	// When a file last arrived. Earlier versions drop it.
+	// When a file last arrived.
 	LastArrival *timestamppb.Timestamp `protobuf:"bytes,90,opt,name=last_arrival,json=lastArrival,proto3" json:"last_arrival,omitempty"`
 	// When the wait for the next file began, and whether the tasks that report its silence exist.
 	AwaitedSince    *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=awaited_since,json=awaitedSince,proto3" json:"awaited_since,omitempty"`
 	SilenceReported bool                   `protobuf:"varint,92,opt,name=silence_reported,json=silenceReported,proto3" json:"silence_reported,omitempty"`
-	// What needs attention in the runs before the last. Earlier versions drop it.
+	// What needs attention in the runs before the last.
 	InheritedFailure *Error `protobuf:"bytes,100,opt,name=inherited_failure,json=inheritedFailure,proto3" json:"inherited_failure,omitempty"`
 	InheritedDoubt   *Error `protobuf:"bytes,101,opt,name=inherited_doubt,json=inheritedDoubt,proto3" json:"inherited_doubt,omitempty"`
-	// When a user acknowledged the whole sync, and the codes of the doubts that users have seen. Earlier versions
-	// drop them, so that the sync needs attention again.
+	// When a user acknowledged the whole sync, and the codes of the doubts that users have seen.
 	Acknowledged       *timestamppb.Timestamp `protobuf:"bytes,102,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	AcknowledgedDoubts []string               `protobuf:"bytes,103,rep,name=acknowledged_doubts,json=acknowledgedDoubts,proto3" json:"acknowledged_doubts,omitempty"`
 	// The first run whose list of paths had all of the present list.
 	ListedFrom int64 `protobuf:"varint,104,opt,name=listed_from,json=listedFrom,proto3" json:"listed_from,omitempty"`
 	// The disks of the queued run, the UUID of the disk that the index describes, and the indexes of other disks,
-	// the last used first. Earlier versions drop them, and then use one index for all disks.
+	// the last used first.
 	QueuedDisks  *SyncDisks       `protobuf:"bytes,240,opt,name=queued_disks,json=queuedDisks,proto3" json:"queued_disks,omitempty"`
 	IndexDisk    string           `protobuf:"bytes,241,opt,name=index_disk,json=indexDisk,proto3" json:"index_disk,omitempty"`
 	OtherIndexes []*SyncDiskIndex `protobuf:"bytes,242,rep,name=other_indexes,json=otherIndexes,proto3" json:"other_indexes,omitempty"`
@@ -95,11 +94,10 @@ type Sync struct {
 	OutageSince    *timestamppb.Timestamp `protobuf:"bytes,110,opt,name=outage_since,json=outageSince,proto3" json:"outage_since,omitempty"`
 	OutageError    *Error                 `protobuf:"bytes,111,opt,name=outage_error,json=outageError,proto3" json:"outage_error,omitempty"`
 	OutageInFlight int64                  `protobuf:"varint,112,opt,name=outage_in_flight,json=outageInFlight,proto3" json:"outage_in_flight,omitempty"`
-	// The last run that may proceed in spite of a pause. Earlier versions drop it, so that the run waits too.
+	// The last run that may proceed in spite of a pause.
 	AllowedRun int64 `protobuf:"varint,130,opt,name=allowed_run,json=allowedRun,proto3" json:"allowed_run,omitempty"`
-	// The unfinished work has made no progress since a failure or an interruption. Earlier versions drop it.
-	Stalled bool `protobuf:"varint,250,opt,name=stalled,proto3" json:"stalled,omitempty"`
-	// Earlier versions drop it, and act as they always have.
+	// The unfinished work has made no progress since a failure or an interruption.
+	Stalled       bool       `protobuf:"varint,250,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	Order         *SyncOrder `protobuf:"bytes,160,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1004,7 +1002,7 @@ func (x *SyncListRef) GetChecksums() int64 {
 type SyncSourceChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The index still has the versions of the other source. Until they are removed, it is stored here
-	// and not in Sync.index, so that earlier versions do not trust it.
+	// and not in Sync.index.
 	Pending bool       `protobuf:"varint,1,opt,name=pending,proto3" json:"pending,omitempty"`
 	Index   []*PageRef `protobuf:"bytes,2,rep,name=index,proto3" json:"index,omitempty"`
 	// The sync that has the index and is removed afterwards; empty for the sync itself.
@@ -1430,7 +1428,7 @@ type SyncRun struct {
 	// When the deletions were approved, and by whom.
 	Approved   *timestamppb.Timestamp `protobuf:"bytes,24,opt,name=approved,proto3" json:"approved,omitempty"`
 	ApprovedBy string                 `protobuf:"bytes,25,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
-	// The user names of configured_by and approved_by, for display only. Earlier versions drop them.
+	// The user names of configured_by and approved_by, for display only.
 	ConfiguredByUser string     `protobuf:"bytes,310,opt,name=configured_by_user,json=configuredByUser,proto3" json:"configured_by_user,omitempty"`
 	ApprovedByUser   string     `protobuf:"bytes,311,opt,name=approved_by_user,json=approvedByUser,proto3" json:"approved_by_user,omitempty"`
 	Scope            *SyncScope `protobuf:"bytes,26,opt,name=scope,proto3" json:"scope,omitempty"`
@@ -1773,10 +1771,11 @@ type SyncCursor struct {
 	SourceMayHide       bool                   `protobuf:"varint,38,opt,name=source_may_hide,json=sourceMayHide,proto3" json:"source_may_hide,omitempty"`
 	LeftProbe           []byte                 `protobuf:"bytes,45,opt,name=left_probe,json=leftProbe,proto3" json:"left_probe,omitempty"`
 	ForeignDeletions    int64                  `protobuf:"varint,160,opt,name=foreign_deletions,json=foreignDeletions,proto3" json:"foreign_deletions,omitempty"`
-	TakenAway           int64                  `protobuf:"varint,161,opt,name=taken_away,json=takenAway,proto3" json:"taken_away,omitempty"`
-	EmptySource         bool                   `protobuf:"varint,365,opt,name=empty_source,json=emptySource,proto3" json:"empty_source,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Not written. Only package upgrade reads it.
+	TakenAway     int64 `protobuf:"varint,161,opt,name=taken_away,json=takenAway,proto3" json:"taken_away,omitempty"`
+	EmptySource   bool  `protobuf:"varint,365,opt,name=empty_source,json=emptySource,proto3" json:"empty_source,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncCursor) Reset() {
