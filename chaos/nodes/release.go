@@ -13,8 +13,7 @@ import (
 // LastRelease is the commit of the release that nodes are upgraded from.
 const LastRelease = "5c806e7"
 
-// RefusedReleases lists the commits of releases that are too old to share a cluster with this version. The first one
-// does not advertise a record format.
+// RefusedReleases lists the commits of releases that are too old to share a cluster with this version.
 var RefusedReleases = []string{"d3c924c", "b47905e", "443f0d7", "d2ea0d0", "b4a1031", "c3b36fa", "01818fe"}
 
 // ErrNoHistory is returned if a commit is not available, as in a shallow clone or a source archive.

@@ -38,7 +38,7 @@ func (s *Setup) writeCommands(path string) error {
 		if len(c.Env) > 0 {
 			command["env"] = c.Env
 		}
-		if c.Limit > 0 { // older releases reject the key
+		if c.Limit > 0 {
 			command["limit"] = c.Limit
 		}
 		commands[name] = command
