@@ -21,8 +21,8 @@ type Manager struct {
 	endWaits context.CancelFunc
 }
 
-// New returns a Manager that uses a service (0.7.0 or later, or starting fails with ErrOutdated) or an embedded engine.
-// Paths are absolute, on its machine.
+// New returns a Manager that uses a service or an embedded engine. Paths are absolute, on its machine. Starting a
+// transfer fails with ErrOutdated if the service is older than this package.
 func New(c *client.Client) *Manager {
 	m := &Manager{client: c, journal: journal.Journal{IsInterrupted: isInterruption}}
 	m.open, m.endWaits = context.WithCancel(context.Background())

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"godwit/internal/abspath"
+	"godwit/internal/apirevision"
 )
 
 // relayProtocol is the version of the relay handshake. relayOptions and greeting may only gain new fields.
@@ -28,8 +29,9 @@ type relayOptions struct {
 
 // greeting is the JSON line that a relay prints when it is ready or fails to start.
 type greeting struct {
-	Socket string `json:"socket"`
-	Error  string `json:"error"`
+	Revision int    `json:"revision"`
+	Socket   string `json:"socket"`
+	Error    string `json:"error"`
 }
 
 // relay is a godwit subprocess that serves the API on a private socket and hands jobs over to the background worker. It
@@ -87,7 +89,8 @@ func (r *relay) start(ctx context.Context) error {
 	var hello greeting
 	err = json.NewDecoder(output).Decode(&hello)
 	spared := spare()
-	if spared && err == nil && hello.Socket != "" {
+	ready := err == nil && hello.Socket != ""
+	if spared && ready && hello.Revision >= apirevision.Current {
 		r.socket = hello.Socket
 		return nil
 	}
@@ -98,8 +101,8 @@ func (r *relay) start(ctx context.Context) error {
 		return context.Cause(ctx)
 	case hello.Error != "":
 		return errors.New(hello.Error)
-	case cmd.ProcessState.ExitCode() == exitUsage:
-		return fmt.Errorf("%w: %s must be version 0.7.0 or later (%s)", ErrOutdated, r.program, said)
+	case ready || cmd.ProcessState.ExitCode() == exitUsage:
+		return fmt.Errorf("%w: %s", ErrOutdated, apirevision.Advice(r.program))
 	default:
 		return fmt.Errorf("%s exited with %s: %s", r.program, cmd.ProcessState, said)
 	}

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -37,7 +37,7 @@ type replay struct {
 	states []*pb.Transfer
 }
 
-func (r replay) WatchTransfers(_ context.Context, _ *connect.Request[pb.WatchTransfersRequest], stream *connect.ServerStream[pb.WatchTransfersResponse]) error {
+func (r replay) WatchTransfers(_ context.Context, _ *pb.WatchTransfersRequest, stream godwitv1connect.TransferServiceWatchTransfersServerStream) error {
 	for _, state := range r.states {
 		if err := stream.Send(&pb.WatchTransfersResponse{Transfer: state}); err != nil {
 			return err
@@ -56,25 +56,22 @@ func idleMember(group string) *pb.Transfer {
 	return &pb.Transfer{Id: group, CompletionGroup: group, Status: pb.Transfer_IDLE, CreateTime: timestamppb.New(time.Now().Add(-time.Hour))}
 }
 
-func (idle) GetTransfer(_ context.Context, r *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return connect.NewResponse(idleMember(r.Msg.GetId())), nil
+func (idle) GetTransfer(_ context.Context, r *pb.GetTransferRequest) (*pb.Transfer, error) {
+	return idleMember(r.GetId()), nil
 }
 
-func (idle) GetCompletionGroup(_ context.Context, r *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return connect.NewResponse(&pb.CompletionGroup{Enabled: r.Msg.GetId() == "enabled"}), nil
+func (idle) GetCompletionGroup(_ context.Context, r *pb.GetCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return &pb.CompletionGroup{Enabled: r.GetId() == "enabled"}, nil
 }
 
-func (idle) WatchTransfers(ctx context.Context, r *connect.Request[pb.WatchTransfersRequest], stream *connect.ServerStream[pb.WatchTransfersResponse]) error {
-	err := stream.Send(&pb.WatchTransfersResponse{Transfer: idleMember(r.Msg.GetIds()[0])})
+func (idle) WatchTransfers(ctx context.Context, r *pb.WatchTransfersRequest, stream godwitv1connect.TransferServiceWatchTransfersServerStream) error {
+	err := stream.Send(&pb.WatchTransfersResponse{Transfer: idleMember(r.GetIds()[0])})
 	<-ctx.Done()
 	return err
 }
 
 func TestWaitEndsForAnAbandonedMember(t *testing.T) {
-	mux := http.NewServeMux()
-	mux.Handle(godwitv1connect.NewTransferServiceHandler(idle{}))
-	mux.Handle(godwitv1connect.NewCompletionServiceHandler(idle{}))
-	m := managerOf(t, mux)
+	m := managerOf(t, rpctest.Handler(idle{}))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	last, err := m.snapshot(idleMember("open")).Wait(ctx)
@@ -85,7 +82,7 @@ func TestWaitEndsForAnAbandonedMember(t *testing.T) {
 }
 
 func TestWatchDropsEqualStates(t *testing.T) {
-	_, handler := godwitv1connect.NewTransferServiceHandler(replay{states: []*pb.Transfer{
+	handler := rpctest.Handler(replay{states: []*pb.Transfer{
 		{Id: "a", Status: pb.Transfer_QUEUED, Attempts: 1},
 		{Id: "a", Status: pb.Transfer_QUEUED, Attempts: 1, Priority: pb.PriorityClass_HIGH},
 		{Id: "a", Status: pb.Transfer_QUEUED, Attempts: 2, Priority: pb.PriorityClass_HIGH},

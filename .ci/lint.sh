@@ -44,15 +44,13 @@ changed_folders() {
 # generated checks that the generated code matches the .proto files, apart from the version of protoc.
 generated() {
 	local current=true
-	cp -r protos node/api/openapi/openapi.yaml node/api/reflection/health.binpb "$work"
+	cp -r protos node/api/openapi/openapi.yaml "$work"
 	./protos/generate.sh
 	diff -r -u -I '^//.*protoc ' "$work/protos" protos || current=false
 	diff -u "$work/openapi.yaml" node/api/openapi/openapi.yaml || current=false
-	cmp "$work/health.binpb" node/api/reflection/health.binpb || current=false
 	# Restore the original files.
 	cp -r "$work/protos/." protos
 	cp "$work/openapi.yaml" node/api/openapi
-	cp "$work/health.binpb" node/api/reflection
 	$current || echo 'generated code is out of date; run go generate ./protos'
 	$current
 }

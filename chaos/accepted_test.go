@@ -12,9 +12,12 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -56,7 +59,7 @@ var acceptedURLs = []struct {
 func TestAcceptedURLs(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)
-	api := godwitv1connect.NewTransferServiceClient(h2c(t), s.url, connect.WithGRPC())
+	api := godwitv1connect.NewTransferServiceClient(rpctest.Client(h2c(t), s.url, connecthttp.WithGRPC()))
 	env := environment(t)
 	for i, c := range acceptedURLs {
 		t.Run(c.name, func(t *testing.T) {
@@ -79,13 +82,13 @@ func TestAcceptedURLs(t *testing.T) {
 				"gRPC": func(source string) (string, string) {
 					id := fmt.Sprint("grpc", i)
 					no := false
-					made, err := api.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+					made, err := api.CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 						Start: &no, Transfer: download(id, source, s.file(id)),
-					}))
+					})
 					if err != nil {
 						return "", detailOf(t, err).GetCode()
 					}
-					return made.Msg.GetSource().GetUrl(), ""
+					return made.GetSource().GetUrl(), ""
 				},
 				"server": func(source string) (string, string) {
 					return create(t, env, source, s.file(fmt.Sprint("cli", i)), "--id", fmt.Sprint("cli", i), "--server", s.url)
@@ -137,12 +140,12 @@ func sourceIn(t *testing.T, text string) string {
 // detailOf returns the error detail of a failed gRPC call.
 func detailOf(t *testing.T, err error) *pb.Error {
 	t.Helper()
-	var e *connect.Error
-	if !errors.As(err, &e) || len(e.Details()) != 1 {
+	e, ok := errors.AsType[*connect.Error](err)
+	if !ok || len(e.Details()) != 1 {
 		t.Errorf("no refusal: %v", err)
 		return nil
 	}
-	detail, err := e.Details()[0].Value()
+	detail, err := connectproto.UnmarshalErrorDetail(e.Details()[0])
 	if err != nil {
 		t.Error(err)
 		return nil

@@ -9,9 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
@@ -256,7 +257,7 @@ func TestBadInput(t *testing.T) {
 	s := serve(t, nil)
 	rows := slices.Concat(badURLs(), badHeaders(), badNumbers(), badDestinations(), badBodies(), badUploads())
 	t.Logf("%d rows", len(rows))
-	api := godwitv1connect.NewTransferServiceClient(h2c(t), s.url, connect.WithGRPC())
+	api := godwitv1connect.NewTransferServiceClient(rpctest.Client(h2c(t), s.url, connecthttp.WithGRPC()))
 	env := environment(t)
 	for i, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -343,7 +344,7 @@ func (row badInput) overJSON(t *testing.T, s *server, api godwitv1connect.Transf
 	if row.code == "request.json" || row.code == "request.too_large" || protojson.Unmarshal([]byte(body), req) != nil {
 		return
 	}
-	_, err = api.CreateTransfer(t.Context(), connect.NewRequest(req))
+	_, err = api.CreateTransfer(t.Context(), req)
 	if detail := detailOf(t, err); detail.GetCode() != string(row.code) {
 		t.Errorf("gRPC: %v, want %s", detail, row.code)
 	}

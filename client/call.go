@@ -75,11 +75,11 @@ func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Mes
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	response, err := s.unary(ctx, req)
+	answer, err = s.unary(ctx, req)
 	if err != nil {
 		return nil, op.noTimeout && time.Since(began) >= c.cfg.CallTimeout, err
 	}
-	return response.Msg.Message, false, nil
+	return answer, false, nil
 }
 
 // canRetry reports whether a failed call may be repeated. A call that was not executed may always

@@ -12,9 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -41,8 +42,8 @@ func TestNewRefusesWhatIsNoServer(t *testing.T) {
 func TestErrorCarriesWhatTheServerSaid(t *testing.T) {
 	c := connectTo(t, serve(t, &fakeServer{}))
 	_, err := c.Get(t.Context(), "x")
-	var e *client.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		t.Fatalf("Get: %v is no *Error", err)
 	}
 	if e.Code != "transfer.not_found" || e.Field != "f" || e.Retryable || !strings.Contains(e.Message, "no transfer x") || e.ID != "x" {
@@ -249,19 +250,6 @@ func TestListWalksPages(t *testing.T) {
 	}
 }
 
-func TestListOfAllNamespacesNeedsAServerThatKnowsIt(t *testing.T) {
-	f := &fakeServer{list: func(*pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
-		return &pb.ListTransfersResponse{Transfers: []*pb.Transfer{transferIn("a", pb.Transfer_RUNNING, 0)}}, nil
-	}}
-	var codes []string
-	for _, err := range connectTo(t, serve(t, f)).List(t.Context(), &pb.ListTransfersRequest{AllNamespaces: true}) {
-		codes = append(codes, client.CodeOf(err))
-	}
-	if len(codes) != 1 || codes[0] != client.CodeIncompatible {
-		t.Errorf("the list has the errors %q", codes)
-	}
-}
-
 // inMemory maps hosts to HTTP handlers, which are called without a network. A host without a
 // handler never responds.
 type inMemory map[string]http.Handler
@@ -279,7 +267,7 @@ func (m inMemory) Do(req *http.Request) (*http.Response, error) {
 func TestCallGivesUpOnASilentServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeServer{transfers: map[string]*pb.Transfer{"a": transferIn("a", pb.Transfer_RUNNING, 1)}}
-		c, err := client.New(client.Config{Servers: []string{"silent", "speaks"}, HTTPClient: inMemory{"speaks": handler(f)}})
+		c, err := client.New(client.Config{Servers: []string{"silent", "speaks"}, HTTPClient: inMemory{"speaks": rpctest.Handler(f)}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -156,8 +156,8 @@ func waitFor[T any](ctx context.Context, c *Client, op operation, read func() (*
 
 // keepWaiting reports whether polling should continue after err.
 func (c *Client) keepWaiting(err error, answered time.Time) bool {
-	var e *Error
-	if !errors.As(err, &e) || !e.Retryable {
+	e, ok := errors.AsType[*Error](err)
+	if !ok || !e.Retryable {
 		return false
 	}
 	return c.cfg.ReconnectFor < 0 || time.Since(answered) < c.cfg.ReconnectFor

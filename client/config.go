@@ -12,7 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -46,13 +47,13 @@ type Config struct {
 	// tokens that change while the client is in use. If it returns an error, the call fails.
 	TokenFunc func(context.Context) (string, error)
 	// Namespace is the namespace used for all calls. If it is empty, the token's own namespace is used, or else
-	// "default". Calls in a non-default namespace fail with "node.outdated" if the server does not support namespaces.
+	// "default".
 	Namespace string
 	// TLS configures https; nil means the system's root certificates. It is ignored if HTTPClient
 	// is set.
 	TLS *tls.Config
 	// HTTPClient sends the requests. If it is nil, [New] creates an HTTP client.
-	HTTPClient connect.HTTPClient
+	HTTPClient connecthttp.HTTPClient
 	// Intercept, if not nil, wraps each non-streaming call. Its call argument sends the request, including any retries,
 	// and Intercept must return the resulting response.
 	Intercept func(ctx context.Context, request proto.Message, call func() (proto.Message, error)) (proto.Message, error)
@@ -184,7 +185,7 @@ func WithTraceparent(ctx context.Context, traceparent string) context.Context {
 }
 
 // traced adds the context's traceparent header to each request.
-type traced struct{ next connect.HTTPClient }
+type traced struct{ next connecthttp.HTTPClient }
 
 func (t traced) Do(r *http.Request) (*http.Response, error) {
 	if traceparent, _ := r.Context().Value(traceparentKey{}).(string); traceparent != "" {
@@ -195,7 +196,7 @@ func (t traced) Do(r *http.Request) (*http.Response, error) {
 
 // identified adds the token and the namespace to each request.
 type identified struct {
-	next      connect.HTTPClient
+	next      connecthttp.HTTPClient
 	token     func(context.Context) (string, error)
 	namespace string
 }
@@ -206,7 +207,7 @@ func (i identified) Do(r *http.Request) (*http.Response, error) {
 		if r.Body != nil {
 			_ = r.Body.Close() // like http.RoundTripper, always close the body
 		}
-		return nil, connect.NewError(connect.CodeUnauthenticated, fmt.Errorf("get token: %w", err))
+		return nil, connect.Errorf(connect.CodeUnauthenticated, "get token: %v", err).WithCause(err)
 	}
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)

@@ -17,6 +17,9 @@
 // something that failed again, and [Client.Update] and [Client.UpdateGroup] with an etag would fail
 // because the first attempt changed the etag.
 //
+// A server of an earlier release rejects calls that create something, and any method or option that it does not know,
+// with "node.outdated". Other calls work.
+//
 // Watches and reads reconnect automatically and resume where they stopped.
 //
 // All errors are of type *[Error] and carry a stable code: the one returned by the server, or one

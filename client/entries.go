@@ -48,18 +48,11 @@ type entryStream struct {
 
 // receive reads one stream. It returns nil at the end of the listing, or if the consumer stopped iterating.
 func (l *entryStream) receive(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	stream, err := l.retry.next().stream(ctx, l.req)
-	if err != nil {
-		cancel()
-		return err
-	}
-	defer func() {
-		cancel()
-		_ = stream.Close() // the result is already known
-	}()
-	for known := l.last; stream.Receive(); {
-		response := stream.Msg().Message.(*pb.ListEntriesResponse)
+	known := l.last
+	for response, err := range messages[pb.ListEntriesResponse](ctx, l.retry.next(), l.req) {
+		if err != nil {
+			return err
+		}
 		reportWait(ctx, response)
 		if hidden, ok := ctx.Value(dotFilesKey{}).(func()); ok && response.GetHidesDotFiles() {
 			hidden()
@@ -79,7 +72,7 @@ func (l *entryStream) receive(ctx context.Context) error {
 			}
 		}
 	}
-	return stream.Err()
+	return nil
 }
 
 // EntryPath returns the exact path of an entry, which may be invalid UTF-8.

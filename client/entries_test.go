@@ -7,9 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -21,10 +20,10 @@ type breakingPlaces struct {
 	afters chan string
 }
 
-func (p breakingPlaces) ListEntries(_ context.Context, req *connect.Request[pb.ListEntriesRequest], stream *connect.ServerStream[pb.ListEntriesResponse]) error {
-	p.afters <- req.Msg.GetAfter()
+func (p breakingPlaces) ListEntries(_ context.Context, req *pb.ListEntriesRequest, stream godwitv1connect.PlaceServiceListEntriesServerStream) error {
+	p.afters <- req.GetAfter()
 	left := slices.DeleteFunc([]*pb.Entry{{Path: "a"}, {Path: "b\uFFFD", RawPath: []byte("b\x80")}, {Path: "c"}, {Path: "d"}},
-		func(entry *pb.Entry) bool { return client.EntryPath(entry) <= req.Msg.GetAfter() })
+		func(entry *pb.Entry) bool { return client.EntryPath(entry) <= req.GetAfter() })
 	if err := stream.Send(&pb.ListEntriesResponse{Entries: left[:min(2, len(left))]}); err != nil || len(left) <= 2 {
 		return err
 	}
@@ -33,7 +32,7 @@ func (p breakingPlaces) ListEntries(_ context.Context, req *connect.Request[pb.L
 
 func TestEntriesResume(t *testing.T) {
 	places := breakingPlaces{afters: make(chan string, 10)}
-	_, handler := godwitv1connect.NewPlaceServiceHandler(places)
+	handler := rpctest.Handler(places)
 	server := httptest.NewServer(handler)
 	defer server.Close()
 	c, err := client.New(client.Config{Servers: []string{server.URL}, HTTPClient: server.Client()})

@@ -8,7 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connectproto"
 
 	pb "godwit/protos/godwit/v1"
 )
@@ -48,6 +49,8 @@ const (
 	codeOffset = "offset.invalid"
 	// The server has no such method.
 	codePath = "request.path"
+	// The server does not accept the media type of the request.
+	codeMediaType = "request.media_type"
 	// A JSON request does not match the server's API schema.
 	codeJSON = "request.json"
 	// The server is too old to execute the request.
@@ -164,19 +167,32 @@ func translate(ctx context.Context, op, id string, err error) *Error {
 		// A custom Config.HTTPClient can return this error to indicate that the call should not be retried.
 		return &Error{Op: op, ID: id, Code: CodeUnreachable, Message: err.Error(), Err: err}
 	}
-	var ce *connect.Error
-	if !errors.As(err, &ce) {
+	ce, ok := errors.AsType[*connect.Error](err)
+	if !ok {
 		return &Error{Op: op, ID: id, Code: CodeUnreachable, Message: err.Error(), Retryable: true, Err: err}
 	}
-	for _, d := range ce.Details() {
-		if v, valueErr := d.Value(); valueErr == nil {
-			if m, ok := v.(*pb.Error); ok && ce.Code() != connect.CodeUnimplemented {
-				return fromMessage(op, id, m)
-			}
-		}
+	if m := detailOf(ce); m != nil && ce.Code() != connect.CodeUnimplemented {
+		return fromMessage(op, id, m)
 	}
 	code := codeOfConnect(ce)
 	return &Error{Op: op, ID: id, Code: code, Message: ce.Message(), Retryable: code == CodeUnreachable, Err: err}
+}
+
+// detailOf returns the API error that is attached to a Connect error, or nil.
+func detailOf(ce *connect.Error) *pb.Error {
+	for _, detail := range ce.Details() {
+		value, _ := connectproto.UnmarshalErrorDetail(detail) // nil for an unknown type
+		if m, ok := value.(*pb.Error); ok {
+			return m
+		}
+	}
+	return nil
+}
+
+// localRefusal builds an error in the same format as a server's errors.
+func localRefusal(code, message string) error {
+	detail, _ := connectproto.NewErrorDetail(&pb.Error{Code: code, Message: message}) // WithDetail ignores nil
+	return connect.NewError(connect.CodeFailedPrecondition, message).WithDetail(detail)
 }
 
 // codeOfConnect returns the error code for a Connect error that has no details attached. Such errors come from a proxy,
@@ -190,14 +206,14 @@ func codeOfConnect(ce *connect.Error) string {
 	case connect.CodeUnavailable, connect.CodeDeadlineExceeded:
 		return CodeUnreachable
 	}
-	if !connect.IsWireError(ce) {
-		return CodeUnreachable // the connection broke
+	if ce.Unwrap() != nil { // an error that a server sent has no cause
+		return CodeUnreachable
 	}
 	return CodeInternal
 }
 
 // notSent reports whether the request definitely never reached a server.
 func notSent(err error) bool {
-	var op *net.OpError
-	return errors.As(err, &op) && op.Op == "dial"
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial"
 }

@@ -11,11 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/internal/speedtest"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -123,7 +124,7 @@ func collectWatch(t *testing.T, enough int, c *client.Client, ids ...string) (se
 
 // The watched server dies; the next server reports how the transfer ended.
 func TestWatchGoesOnWhereTheNextServerIs(t *testing.T) {
-	first := httptest.NewServer(handler(&fakeServer{watch: func(ctx context.Context, _ []string, send func(*pb.Transfer)) error {
+	first := httptest.NewServer(rpctest.Handler(&fakeServer{watch: func(ctx context.Context, _ []string, send func(*pb.Transfer)) error {
 		send(transferIn("a", pb.Transfer_RUNNING, 1))
 		<-ctx.Done()
 		return ctx.Err()

@@ -2,7 +2,6 @@ package client_test
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"sync"
@@ -10,9 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connectproto"
 
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend/webtest"
@@ -58,124 +59,117 @@ func (f *fakeServer) callCount(name string) int {
 	return f.calls[name]
 }
 
-func (f *fakeServer) GetTransfer(_ context.Context, r *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
+func (f *fakeServer) GetTransfer(_ context.Context, r *pb.GetTransferRequest) (*pb.Transfer, error) {
 	f.count("get")
-	if t := f.transfers[r.Msg.GetId()]; t != nil {
-		return connect.NewResponse(t), nil
+	if t := f.transfers[r.GetId()]; t != nil {
+		return t, nil
 	}
-	return nil, refusal(connect.CodeNotFound, "transfer.not_found", "there is no transfer "+r.Msg.GetId(), false)
+	return nil, refusal(connect.CodeNotFound, "transfer.not_found", "there is no transfer "+r.GetId(), false)
 }
 
-func (f *fakeServer) CreateTransfer(_ context.Context, r *connect.Request[pb.CreateTransferRequest]) (*connect.Response[pb.Transfer], error) {
+func (f *fakeServer) CreateTransfer(_ context.Context, r *pb.CreateTransferRequest) (*pb.Transfer, error) {
 	f.count("create")
-	return respond(f.create(r.Msg))
+	return f.create(r)
 }
 
-func (f *fakeServer) CreateTransfers(_ context.Context, r *connect.Request[pb.CreateTransfersRequest]) (*connect.Response[pb.CreateTransfersResponse], error) {
+func (f *fakeServer) CreateTransfers(_ context.Context, r *pb.CreateTransfersRequest) (*pb.CreateTransfersResponse, error) {
 	f.count("create many")
 	out := &pb.CreateTransfersResponse{}
-	for _, t := range r.Msg.GetTransfers() {
+	for _, t := range r.GetTransfers() {
 		out.Results = append(out.Results, &pb.CreateTransferResult{Transfer: t})
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
-func (f *fakeServer) ListTransfers(_ context.Context, r *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
+func (f *fakeServer) ListTransfers(_ context.Context, r *pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
 	f.count("list")
-	return respond(f.list(r.Msg))
+	return f.list(r)
 }
 
-func (f *fakeServer) RetryTransfer(_ context.Context, r *connect.Request[pb.RetryTransferRequest]) (*connect.Response[pb.Transfer], error) {
+func (f *fakeServer) RetryTransfer(_ context.Context, r *pb.RetryTransferRequest) (*pb.Transfer, error) {
 	f.count("retry")
-	return respond(f.retry(r.Msg.GetId()))
+	return f.retry(r.GetId())
 }
 
-func (f *fakeServer) AcknowledgeTransfer(_ context.Context, r *connect.Request[pb.AcknowledgeTransferRequest]) (*connect.Response[pb.Transfer], error) {
+func (f *fakeServer) AcknowledgeTransfer(_ context.Context, r *pb.AcknowledgeTransferRequest) (*pb.Transfer, error) {
 	f.count("acknowledge")
-	return respond(f.acknowledge(r.Msg.GetId()))
+	return f.acknowledge(r.GetId())
 }
 
-func (f *fakeServer) DeleteTransfer(_ context.Context, r *connect.Request[pb.DeleteTransferRequest]) (*connect.Response[pb.DeleteTransferResponse], error) {
+func (f *fakeServer) DeleteTransfer(_ context.Context, r *pb.DeleteTransferRequest) (*pb.DeleteTransferResponse, error) {
 	f.count("delete")
-	return respond(&pb.DeleteTransferResponse{}, f.remove(r.Msg.GetId()))
+	return &pb.DeleteTransferResponse{}, f.remove(r.GetId())
 }
 
-func (f *fakeServer) UpdateTransfer(_ context.Context, r *connect.Request[pb.UpdateTransferRequest]) (*connect.Response[pb.Transfer], error) {
+func (f *fakeServer) UpdateTransfer(_ context.Context, r *pb.UpdateTransferRequest) (*pb.Transfer, error) {
 	f.count("update")
-	return respond(f.acknowledge(r.Msg.GetId()))
+	return f.acknowledge(r.GetId())
 }
 
-func (f *fakeServer) WatchTransfers(ctx context.Context, r *connect.Request[pb.WatchTransfersRequest], s *connect.ServerStream[pb.WatchTransfersResponse]) error {
+func (f *fakeServer) WatchTransfers(ctx context.Context, r *pb.WatchTransfersRequest, s godwitv1connect.TransferServiceWatchTransfersServerStream) error {
 	f.count("watch")
-	if r.Msg.GetSkipQueued() {
+	if r.GetSkipQueued() {
 		f.skips.Add(1)
 	}
-	return f.watch(ctx, r.Msg.GetIds(), func(t *pb.Transfer) { _ = s.Send(&pb.WatchTransfersResponse{Transfer: t}) })
+	return f.watch(ctx, r.GetIds(), func(t *pb.Transfer) { _ = s.Send(&pb.WatchTransfersResponse{Transfer: t}) })
 }
 
-func (f *fakeServer) ReadTransfer(ctx context.Context, r *connect.Request[pb.ReadTransferRequest], s *connect.ServerStream[pb.ReadTransferResponse]) error {
+func (f *fakeServer) ReadTransfer(ctx context.Context, r *pb.ReadTransferRequest, s godwitv1connect.TransferServiceReadTransferServerStream) error {
 	f.count("read")
-	return f.read(ctx, r.Msg.GetOffset(), func(b []byte) { _ = s.Send(&pb.ReadTransferResponse{Data: b}) })
+	return f.read(ctx, r.GetOffset(), func(b []byte) { _ = s.Send(&pb.ReadTransferResponse{Data: b}) })
 }
 
-func (f *fakeServer) SpoolSource(_ context.Context, s *connect.ClientStream[pb.SpoolSourceRequest]) (*connect.Response[pb.SpoolSourceResponse], error) {
+func (f *fakeServer) SpoolSource(_ context.Context, s godwitv1connect.TransferServiceSpoolSourceServerStream) (*pb.SpoolSourceResponse, error) {
 	f.count("spool")
 	var content []byte
-	for s.Receive() {
-		content = append(content, s.Msg().GetData()...)
+	for req, err := range rpctest.Messages(s) {
+		if err != nil {
+			f.count("spool cut")
+			return nil, err
+		}
+		content = append(content, req.GetData()...)
 	}
-	if err := s.Err(); err != nil {
-		f.count("spool cut")
-		return nil, err
-	}
-	return respond(f.spool(content))
+	return f.spool(content)
 }
 
-func (f *fakeServer) ListNodes(context.Context, *connect.Request[pb.ListNodesRequest]) (*connect.Response[pb.ListNodesResponse], error) {
+func (f *fakeServer) ListNodes(context.Context, *pb.ListNodesRequest) (*pb.ListNodesResponse, error) {
 	f.count("nodes")
-	return connect.NewResponse(&pb.ListNodesResponse{Nodes: f.nodes}), nil
+	return &pb.ListNodesResponse{Nodes: f.nodes}, nil
 }
 
-func (f *fakeServer) GetNode(_ context.Context, r *connect.Request[pb.GetNodeRequest]) (*connect.Response[pb.Node], error) {
+func (f *fakeServer) GetNode(_ context.Context, r *pb.GetNodeRequest) (*pb.Node, error) {
 	f.count("node")
 	for _, n := range f.nodes {
-		if n.GetName() == r.Msg.GetName() {
-			return connect.NewResponse(n), nil
+		if n.GetName() == r.GetName() {
+			return n, nil
 		}
 	}
-	return nil, refusal(connect.CodeNotFound, "node.not_found", "there is no node "+r.Msg.GetName(), false)
+	return nil, refusal(connect.CodeNotFound, "node.not_found", "there is no node "+r.GetName(), false)
 }
 
-func (f *fakeServer) DrainNode(ctx context.Context, r *connect.Request[pb.DrainNodeRequest]) (*connect.Response[pb.Node], error) {
+func (f *fakeServer) DrainNode(ctx context.Context, r *pb.DrainNodeRequest) (*pb.Node, error) {
 	f.count("drain")
-	return respond(f.drain(ctx, r.Msg.GetName()))
+	return f.drain(ctx, r.GetName())
 }
 
-func (f *fakeServer) CordonNode(_ context.Context, r *connect.Request[pb.CordonNodeRequest]) (*connect.Response[pb.Node], error) {
+func (f *fakeServer) CordonNode(_ context.Context, r *pb.CordonNodeRequest) (*pb.Node, error) {
 	f.count("cordon")
-	return respond(f.cordon(r.Msg.GetName(), true))
+	return f.cordon(r.GetName(), true)
 }
 
-func (f *fakeServer) UncordonNode(_ context.Context, r *connect.Request[pb.UncordonNodeRequest]) (*connect.Response[pb.Node], error) {
+func (f *fakeServer) UncordonNode(_ context.Context, r *pb.UncordonNodeRequest) (*pb.Node, error) {
 	f.count("uncordon")
-	return respond(f.cordon(r.Msg.GetName(), false))
-}
-
-func respond[T any](m *T, err error) (*connect.Response[T], error) {
-	if err != nil {
-		return nil, err
-	}
-	return connect.NewResponse(m), nil
+	return f.cordon(r.GetName(), false)
 }
 
 // refusal returns an error in the form that a server uses.
 func refusal(c connect.Code, code, message string, retryable bool) error {
-	e := connect.NewError(c, errors.New(message))
-	d, err := connect.NewErrorDetail(&pb.Error{Code: code, Message: message, Field: "f", Retryable: retryable})
+	e := connect.NewError(c, message)
+	d, err := connectproto.NewErrorDetail(&pb.Error{Code: code, Message: message, Field: "f", Retryable: retryable})
 	if err != nil {
 		panic(err)
 	}
-	e.AddDetail(d)
+	e = e.WithDetail(d)
 	return e
 }
 
@@ -184,16 +178,9 @@ func abortConnection() error { panic(http.ErrAbortHandler) }
 
 func serve(t *testing.T, f *fakeServer) string {
 	t.Helper()
-	s := httptest.NewServer(handler(f))
+	s := httptest.NewServer(rpctest.Handler(f))
 	t.Cleanup(s.Close)
 	return s.URL
-}
-
-func handler(f *fakeServer) http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle(godwitv1connect.NewTransferServiceHandler(f))
-	mux.Handle(godwitv1connect.NewClusterServiceHandler(f))
-	return mux
 }
 
 // unusedURL is the URL of an address that no server listens on.

@@ -2,12 +2,11 @@ package client
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"net/http"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2/connecthttp"
 )
 
 // largeToken is the size in bytes above which a token may exceed a proxy's default limits.
@@ -15,7 +14,7 @@ const largeToken = 4 << 10
 
 // headerLimit is an HTTP client that returns a descriptive error when a proxy rejects a token for being too large.
 // Otherwise the rejection would look like a broken connection.
-type headerLimit struct{ next connect.HTTPClient }
+type headerLimit struct{ next connecthttp.HTTPClient }
 
 func (l headerLimit) Do(r *http.Request) (*http.Response, error) {
 	res, err := l.next.Do(r)
@@ -25,8 +24,8 @@ func (l headerLimit) Do(r *http.Request) (*http.Response, error) {
 	if err == nil {
 		_ = res.Body.Close()
 	}
-	return nil, localRefusal(codeTooLarge, errors.New("API token is too large for the server or its proxy; "+
-		"raise the proxy's header limit (large_client_header_buffers in nginx) or use a token with fewer groups"))
+	return nil, localRefusal(codeTooLarge, "API token is too large for the server or its proxy; "+
+		"raise the proxy's header limit (large_client_header_buffers in nginx) or use a token with fewer groups")
 }
 
 // rejectsHeader reports whether res or err looks like a proxy rejecting an oversized header.

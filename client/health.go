@@ -48,7 +48,7 @@ func (c *Client) checkReady(ctx context.Context, base string) *Error {
 	resp, err := c.cfg.HTTPClient.Do(r)
 	if err != nil {
 		// net/http prefixes the error with the method and the URL, which the caller already knows.
-		if within := (*url.Error)(nil); errors.As(err, &within) {
+		if within, ok := errors.AsType[*url.Error](err); ok {
 			err = within.Err
 		}
 		return failed(CodeUnreachable, err.Error(), err)

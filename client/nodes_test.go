@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
@@ -32,8 +32,8 @@ func TestNodes(t *testing.T) {
 		t.Errorf("Node: %v, %v", n, err)
 	}
 	_, err = c.Node(t.Context(), "n9")
-	var e *client.Error
-	if !errors.As(err, &e) || e.Code != "node.not_found" || e.ID != "n9" {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok || e.Code != "node.not_found" || e.ID != "n9" {
 		t.Errorf("Node that nobody knows: %v", err)
 	}
 	if n, err := c.Cordon(t.Context(), "n1"); err != nil || !n.GetCordoned() {

@@ -27,8 +27,3 @@ func pages[T any](token string, fetch func(token string) (page []T, next string,
 		}
 	}
 }
-
-// errOneNamespace returns the error for a server that ignored a request to list all namespaces.
-func errOneNamespace(op operation) error {
-	return &Error{Op: op.name, Code: CodeIncompatible, Message: "server does not support listing all namespaces; upgrade it, or list one namespace at a time"}
-}

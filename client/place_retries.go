@@ -55,7 +55,7 @@ func withPlaceRetries[Request proto.Message](ctx context.Context, req Request) R
 // reportWait handles a response that carries no data and only announces that the server is waiting to retry. It passes
 // the announcement to the callback set by [WithPlaceRetries], if any, and reports whether the response was of this
 // kind.
-func reportWait(ctx context.Context, response proto.Message) bool {
+func reportWait(ctx context.Context, response any) bool {
 	r, ok := response.(interface{ GetWait() *pb.RetryWait })
 	if !ok || r.GetWait() == nil {
 		return false

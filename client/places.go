@@ -12,7 +12,7 @@ import (
 // ComparePlaces yields the differences between two files or folders, with running totals. The two are equal only if it
 // yields neither a difference nor an error.
 func (c *Client) ComparePlaces(ctx context.Context, req *pb.ComparePlacesRequest) iter.Seq2[*pb.ComparePlacesResponse, error] {
-	return responses[*pb.ComparePlacesResponse](ctx, c, "compare places", withPlaceRetries(ctx, req))
+	return responses[pb.ComparePlacesResponse](ctx, c, "compare places", withPlaceRetries(ctx, req))
 }
 
 // CompareNames reports whether two names refer to the same file in a folder. It tests this by writing and removing a
@@ -25,7 +25,7 @@ func (c *Client) CompareNames(ctx context.Context, req *pb.CompareNamesRequest) 
 // PlanRemoval yields the entries to pass to [Client.RemoveEntries] in order to remove a file or folder. It does not
 // modify anything.
 func (c *Client) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest) iter.Seq2[*pb.PlanRemovalResponse, error] {
-	return responses[*pb.PlanRemovalResponse](ctx, c, "plan removal", withPlaceRetries(ctx, req))
+	return responses[pb.PlanRemovalResponse](ctx, c, "plan removal", withPlaceRetries(ctx, req))
 }
 
 // RemoveEntries removes up to 1,000 entries obtained from [Client.PlanRemoval], and returns them. Entries that could
@@ -37,30 +37,25 @@ func (c *Client) RemoveEntries(ctx context.Context, req *pb.RemoveEntriesRequest
 
 // responses yields the messages of a non-resumable stream. It fails over to another server only before the first
 // message arrives. Iteration stops after an error.
-func responses[Response proto.Message](ctx context.Context, c *Client, name string, req proto.Message) iter.Seq2[Response, error] {
-	return func(yield func(Response, error) bool) {
+func responses[Response any](ctx context.Context, c *Client, name string, req proto.Message) iter.Seq2[*Response, error] {
+	return func(yield func(*Response, error) bool) {
 		retry := newReconnect(c)
 		begun := false
 		receive := func() error {
-			ctx, cancel := context.WithCancel(ctx)
-			stream, err := retry.next().stream(ctx, req)
-			if err != nil {
-				cancel()
-				return err
-			}
-			defer stream.Close()
-			defer cancel() // must run before Close, which would drain the stream
-			for stream.Receive() {
-				if reportWait(ctx, stream.Msg().Message) {
+			for response, err := range messages[Response](ctx, retry.next(), req) {
+				if err != nil {
+					return err
+				}
+				if reportWait(ctx, response) {
 					continue
 				}
 				begun = true
 				retry.ok()
-				if !yield(stream.Msg().Message.(Response), nil) {
-					return nil
+				if !yield(response, nil) {
+					break
 				}
 			}
-			return stream.Err()
+			return nil
 		}
 		for err := receive(); err != nil; err = receive() {
 			failure := translate(ctx, name, "", err)
@@ -68,8 +63,7 @@ func responses[Response proto.Message](ctx context.Context, c *Client, name stri
 				failure = retry.failOver(ctx, failure)
 			}
 			if failure != nil {
-				var none Response
-				yield(none, failure)
+				yield(nil, failure)
 				return
 			}
 		}

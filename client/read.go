@@ -2,9 +2,8 @@ package client
 
 import (
 	"context"
+	"errors"
 	"io"
-
-	"connectrpc.com/connect"
 
 	pb "godwit/protos/godwit/v1"
 )
@@ -42,7 +41,7 @@ type reader struct {
 	// offset is the position of buffered[0] in the content.
 	offset   int64
 	buffered []byte
-	stream   *connect.ServerStreamForClient[message]
+	stream   *stream
 	// verified is set once the current stream is known to deliver the same content as the previous
 	// stream.
 	verified bool
@@ -74,28 +73,28 @@ func (r *reader) Read(p []byte) (int, error) {
 // receive reads the next chunk, opening a stream if necessary.
 func (r *reader) receive() *Error {
 	if r.stream == nil {
-		s, err := r.retry.next().stream(r.ctx, &pb.ReadTransferRequest{Id: r.id, Offset: r.offset})
+		s, err := r.retry.next().send(r.ctx, &pb.ReadTransferRequest{Id: r.id, Offset: r.offset})
 		if err != nil {
 			return r.failure(err)
 		}
 		r.stream = s
 		r.verified = false
 	}
-	if r.stream.Receive() {
-		piece := r.stream.Msg().Message.(*pb.ReadTransferResponse).GetData()
-		if !r.verified && len(piece) > 0 {
-			if failure := r.verifyContent(); failure != nil {
-				return failure
-			}
-		}
-		r.retry.ok()
-		r.buffered = piece
+	var response pb.ReadTransferResponse
+	switch err := r.stream.receive(&response); {
+	case errors.Is(err, io.EOF):
+		r.err = io.EOF
 		return nil
-	}
-	if err := r.stream.Err(); err != nil {
+	case err != nil:
 		return r.failure(err)
 	}
-	r.err = io.EOF
+	if !r.verified && len(response.GetData()) > 0 {
+		if failure := r.verifyContent(); failure != nil {
+			return failure
+		}
+	}
+	r.retry.ok()
+	r.buffered = response.GetData()
 	return nil
 }
 
@@ -150,7 +149,7 @@ func restartedError(id string) *Error {
 
 func (r *reader) closeStream() {
 	if r.stream != nil {
-		_ = r.stream.Close() // the stream already failed
+		r.stream.close()
 		r.stream = nil
 	}
 }

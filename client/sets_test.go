@@ -3,7 +3,6 @@ package client_test
 import (
 	"context"
 	"errors"
-	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strconv"
@@ -11,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -52,55 +52,55 @@ func (s *fakeSets) recordedCalls() []string {
 	return slices.Clone(s.calls)
 }
 
-func recordCall[T any](s *fakeSets, name string, m *T) (*connect.Response[T], error) {
-	return respond(m, s.record(name))
+func recordCall[T any](s *fakeSets, name string, m *T) (*T, error) {
+	return m, s.record(name)
 }
 
-func (s *fakeSets) CreateGroup(_ context.Context, r *connect.Request[pb.CreateGroupRequest]) (*connect.Response[pb.Group], error) {
-	return recordCall(s, "create group", r.Msg.GetGroup())
+func (s *fakeSets) CreateGroup(_ context.Context, r *pb.CreateGroupRequest) (*pb.Group, error) {
+	return recordCall(s, "create group", r.GetGroup())
 }
 
-func (s *fakeSets) GetGroup(_ context.Context, r *connect.Request[pb.GetGroupRequest]) (*connect.Response[pb.Group], error) {
-	return recordCall(s, "get group", &pb.Group{Name: r.Msg.GetName()})
+func (s *fakeSets) GetGroup(_ context.Context, r *pb.GetGroupRequest) (*pb.Group, error) {
+	return recordCall(s, "get group", &pb.Group{Name: r.GetName()})
 }
 
-func (s *fakeSets) UpdateGroup(_ context.Context, r *connect.Request[pb.UpdateGroupRequest]) (*connect.Response[pb.Group], error) {
-	return recordCall(s, "update group", &pb.Group{Name: r.Msg.GetName(), Limit: r.Msg.GetLimit()})
+func (s *fakeSets) UpdateGroup(_ context.Context, r *pb.UpdateGroupRequest) (*pb.Group, error) {
+	return recordCall(s, "update group", &pb.Group{Name: r.GetName(), Limit: r.GetLimit()})
 }
 
-func (s *fakeSets) DeleteGroup(context.Context, *connect.Request[pb.DeleteGroupRequest]) (*connect.Response[pb.DeleteGroupResponse], error) {
+func (s *fakeSets) DeleteGroup(context.Context, *pb.DeleteGroupRequest) (*pb.DeleteGroupResponse, error) {
 	return recordCall(s, "delete group", &pb.DeleteGroupResponse{})
 }
 
-func (s *fakeSets) PauseGroup(_ context.Context, r *connect.Request[pb.PauseGroupRequest]) (*connect.Response[pb.Group], error) {
-	return recordCall(s, "pause group", &pb.Group{Name: r.Msg.GetName(), Paused: true})
+func (s *fakeSets) PauseGroup(_ context.Context, r *pb.PauseGroupRequest) (*pb.Group, error) {
+	return recordCall(s, "pause group", &pb.Group{Name: r.GetName(), Paused: true})
 }
 
-func (s *fakeSets) ResumeGroup(_ context.Context, r *connect.Request[pb.ResumeGroupRequest]) (*connect.Response[pb.Group], error) {
-	return recordCall(s, "resume group", &pb.Group{Name: r.Msg.GetName()})
+func (s *fakeSets) ResumeGroup(_ context.Context, r *pb.ResumeGroupRequest) (*pb.Group, error) {
+	return recordCall(s, "resume group", &pb.Group{Name: r.GetName()})
 }
 
-func (s *fakeSets) MoveTransfer(_ context.Context, r *connect.Request[pb.MoveTransferRequest]) (*connect.Response[pb.Group], error) {
-	return recordCall(s, "move transfer", &pb.Group{Name: r.Msg.GetName(), Members: &pb.GroupMembers{Order: []string{r.Msg.GetId()}}})
+func (s *fakeSets) MoveTransfer(_ context.Context, r *pb.MoveTransferRequest) (*pb.Group, error) {
+	return recordCall(s, "move transfer", &pb.Group{Name: r.GetName(), Members: &pb.GroupMembers{Order: []string{r.GetId()}}})
 }
 
 // ListGroups returns two pages with two groups each.
-func (s *fakeSets) ListGroups(_ context.Context, r *connect.Request[pb.ListGroupsRequest]) (*connect.Response[pb.ListGroupsResponse], error) {
-	if r.Msg.GetPageToken() == "" {
+func (s *fakeSets) ListGroups(_ context.Context, r *pb.ListGroupsRequest) (*pb.ListGroupsResponse, error) {
+	if r.GetPageToken() == "" {
 		return recordCall(s, "list groups", &pb.ListGroupsResponse{Groups: []*pb.Group{{Name: "a"}, {Name: "b"}}, NextPageToken: "b"})
 	}
 	return recordCall(s, "list groups", &pb.ListGroupsResponse{Groups: []*pb.Group{{Name: "c"}, {Name: "d"}}})
 }
 
-func (s *fakeSets) CreateCompletionGroup(_ context.Context, r *connect.Request[pb.CreateCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
+func (s *fakeSets) CreateCompletionGroup(_ context.Context, r *pb.CreateCompletionGroupRequest) (*pb.CompletionGroup, error) {
 	s.mu.Lock()
-	s.created = append(s.created, r.Msg.GetCompletionGroup())
+	s.created = append(s.created, r.GetCompletionGroup())
 	s.mu.Unlock()
-	return recordCall(s, "create completion group", r.Msg.GetCompletionGroup())
+	return recordCall(s, "create completion group", r.GetCompletionGroup())
 }
 
-func (s *fakeSets) GetCompletionGroup(_ context.Context, r *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	g := &pb.CompletionGroup{Id: r.Msg.GetId()}
+func (s *fakeSets) GetCompletionGroup(_ context.Context, r *pb.GetCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	g := &pb.CompletionGroup{Id: r.GetId()}
 	s.mu.Lock()
 	if len(s.becomes) > 0 {
 		g.Status = s.becomes[0]
@@ -110,60 +110,56 @@ func (s *fakeSets) GetCompletionGroup(_ context.Context, r *connect.Request[pb.G
 	return recordCall(s, "get completion group", g)
 }
 
-func (s *fakeSets) ListCompletionGroups(_ context.Context, r *connect.Request[pb.ListCompletionGroupsRequest]) (*connect.Response[pb.ListCompletionGroupsResponse], error) {
+func (s *fakeSets) ListCompletionGroups(_ context.Context, r *pb.ListCompletionGroupsRequest) (*pb.ListCompletionGroupsResponse, error) {
 	s.mu.Lock()
-	s.statuses = r.Msg.GetStatuses()
+	s.statuses = r.GetStatuses()
 	s.mu.Unlock()
 	return recordCall(s, "list completion groups", &pb.ListCompletionGroupsResponse{CompletionGroups: []*pb.CompletionGroup{{Id: "c1"}}})
 }
 
-func (s *fakeSets) AddTransfers(_ context.Context, r *connect.Request[pb.AddTransfersRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return recordCall(s, "add transfers", &pb.CompletionGroup{Id: r.Msg.GetId(), Members: &pb.CompletionMembers{WaitingOn: r.Msg.GetTransfers()}})
+func (s *fakeSets) AddTransfers(_ context.Context, r *pb.AddTransfersRequest) (*pb.CompletionGroup, error) {
+	return recordCall(s, "add transfers", &pb.CompletionGroup{Id: r.GetId(), Members: &pb.CompletionMembers{WaitingOn: r.GetTransfers()}})
 }
 
-func (s *fakeSets) EnableCompletionGroup(_ context.Context, r *connect.Request[pb.EnableCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return recordCall(s, "enable completion group", &pb.CompletionGroup{Id: r.Msg.GetId(), Enabled: true})
+func (s *fakeSets) EnableCompletionGroup(_ context.Context, r *pb.EnableCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return recordCall(s, "enable completion group", &pb.CompletionGroup{Id: r.GetId(), Enabled: true})
 }
 
-func (s *fakeSets) RetryCompletionGroup(_ context.Context, r *connect.Request[pb.RetryCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return recordCall(s, "retry completion group", &pb.CompletionGroup{Id: "new", Parent: r.Msg.GetId()})
+func (s *fakeSets) RetryCompletionGroup(_ context.Context, r *pb.RetryCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return recordCall(s, "retry completion group", &pb.CompletionGroup{Id: "new", Parent: r.GetId()})
 }
 
-func (s *fakeSets) DeleteCompletionGroup(context.Context, *connect.Request[pb.DeleteCompletionGroupRequest]) (*connect.Response[pb.DeleteCompletionGroupResponse], error) {
+func (s *fakeSets) DeleteCompletionGroup(context.Context, *pb.DeleteCompletionGroupRequest) (*pb.DeleteCompletionGroupResponse, error) {
 	return recordCall(s, "delete completion group", &pb.DeleteCompletionGroupResponse{})
 }
 
-func (s *fakeSets) GetTask(_ context.Context, r *connect.Request[pb.GetTaskRequest]) (*connect.Response[pb.Task], error) {
-	return recordCall(s, "get task", &pb.Task{Id: r.Msg.GetId()})
+func (s *fakeSets) GetTask(_ context.Context, r *pb.GetTaskRequest) (*pb.Task, error) {
+	return recordCall(s, "get task", &pb.Task{Id: r.GetId()})
 }
 
-func (s *fakeSets) ListTasks(context.Context, *connect.Request[pb.ListTasksRequest]) (*connect.Response[pb.ListTasksResponse], error) {
+func (s *fakeSets) ListTasks(context.Context, *pb.ListTasksRequest) (*pb.ListTasksResponse, error) {
 	return recordCall(s, "list tasks", &pb.ListTasksResponse{Tasks: []*pb.Task{{Id: "k1"}}})
 }
 
-func (s *fakeSets) RedeliverTask(_ context.Context, r *connect.Request[pb.RedeliverTaskRequest]) (*connect.Response[pb.Task], error) {
-	return recordCall(s, "redeliver task", &pb.Task{Id: r.Msg.GetId(), Status: pb.Task_PENDING})
+func (s *fakeSets) RedeliverTask(_ context.Context, r *pb.RedeliverTaskRequest) (*pb.Task, error) {
+	return recordCall(s, "redeliver task", &pb.Task{Id: r.GetId(), Status: pb.Task_PENDING})
 }
 
-func (s *fakeSets) UpdateTask(_ context.Context, r *connect.Request[pb.UpdateTaskRequest]) (*connect.Response[pb.Task], error) {
-	return recordCall(s, "update task", &pb.Task{Id: r.Msg.GetId(), Target: r.Msg.GetWebhook().GetUrl()})
+func (s *fakeSets) UpdateTask(_ context.Context, r *pb.UpdateTaskRequest) (*pb.Task, error) {
+	return recordCall(s, "update task", &pb.Task{Id: r.GetId(), Target: r.GetWebhook().GetUrl()})
 }
 
-func (s *fakeSets) CancelTask(_ context.Context, r *connect.Request[pb.CancelTaskRequest]) (*connect.Response[pb.Task], error) {
-	return recordCall(s, "cancel task", &pb.Task{Id: r.Msg.GetId(), Status: pb.Task_DEAD_LETTER})
+func (s *fakeSets) CancelTask(_ context.Context, r *pb.CancelTaskRequest) (*pb.Task, error) {
+	return recordCall(s, "cancel task", &pb.Task{Id: r.GetId(), Status: pb.Task_DEAD_LETTER})
 }
 
-func (s *fakeSets) DeleteTask(context.Context, *connect.Request[pb.DeleteTaskRequest]) (*connect.Response[pb.DeleteTaskResponse], error) {
+func (s *fakeSets) DeleteTask(context.Context, *pb.DeleteTaskRequest) (*pb.DeleteTaskResponse, error) {
 	return recordCall(s, "delete task", &pb.DeleteTaskResponse{})
 }
 
 func (s *fakeSets) serve(t *testing.T) string {
 	t.Helper()
-	mux := http.NewServeMux()
-	mux.Handle(godwitv1connect.NewCompletionServiceHandler(s))
-	mux.Handle(godwitv1connect.NewGroupServiceHandler(s))
-	mux.Handle(godwitv1connect.NewTaskServiceHandler(s))
-	server := httptest.NewServer(mux)
+	server := httptest.NewServer(rpctest.Handler(s))
 	t.Cleanup(server.Close)
 	return server.URL
 }

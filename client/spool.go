@@ -8,7 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	pb "godwit/protos/godwit/v1"
 )
@@ -91,34 +92,37 @@ func (s *spoolSource) read(into []byte) ([]byte, error) {
 func spool(ctx context.Context, s *server, first []byte, src *spoolSource) (*pb.SpoolSourceResponse, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream := s.method(&pb.SpoolSourceRequest{}).CallClientStream(ctx)
+	ctx, info := connect.NewClientContext(ctx)
+	opened, err := s.binary.CallClientStream(ctx, specOf(methodOf(&pb.SpoolSourceRequest{})))
+	if err != nil {
+		return nil, err
+	}
+	stream := &stream{ClientStream: opened, server: s, info: info}
+	defer stream.close()
 	piece := first
 	buffer := make([]byte, len(first))
 	for {
-		if err := stream.Send(&message{&pb.SpoolSourceRequest{Data: piece}}); err != nil || src.ended {
-			break // CloseAndReceive reports any error
+		if err := stream.Send(&pb.SpoolSourceRequest{Data: piece}); err != nil || src.ended {
+			break // receive reports any error
 		}
 		src.pastFirst = true
-		var err error
 		stop := keepAlive(stream)
 		piece, err = src.read(buffer)
 		stop()
 		if err != nil {
 			cancel()
-			_, _ = stream.CloseAndReceive() // a canceled stream has no response
+			_ = stream.CloseSend() // ends the request body; see abortingStreams
 			return nil, err
 		}
 	}
-	answer, err := stream.CloseAndReceive()
-	if err != nil {
-		return nil, err
-	}
-	return answer.Msg.Message.(*pb.SpoolSourceResponse), nil
+	_ = stream.CloseSend() // receive reports any error
+	answer := &pb.SpoolSourceResponse{}
+	return answer, stream.receive(answer)
 }
 
 // abortingStreams ends the body of a canceled stream with an error. Connect always ends it with [io.EOF], which can
 // reach the server before the cancellation does. The server would then keep the truncated content.
-type abortingStreams struct{ next connect.HTTPClient }
+type abortingStreams struct{ next connecthttp.HTTPClient }
 
 func (a abortingStreams) Do(r *http.Request) (*http.Response, error) {
 	if r.ContentLength < 0 {
@@ -141,7 +145,7 @@ func (b abortingBody) Read(p []byte) (int, error) {
 }
 
 // keepAlive periodically sends empty messages on stream. The caller must not use stream until stop returns.
-func keepAlive(stream *connect.ClientStreamForClient[message, message]) (stop func()) {
+func keepAlive(stream connect.ClientStream) (stop func()) {
 	stopped := make(chan struct{})
 	var sender sync.WaitGroup
 	sender.Go(func() {
@@ -150,7 +154,7 @@ func keepAlive(stream *connect.ClientStreamForClient[message, message]) (stop fu
 			case <-stopped:
 				return
 			case <-time.After(spoolKeepAlive):
-				_ = stream.Send(&message{&pb.SpoolSourceRequest{}}) // the next Send reports any error
+				_ = stream.Send(&pb.SpoolSourceRequest{}) // the next Send reports any error
 			}
 		}
 	})

@@ -11,9 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -124,7 +125,7 @@ func TestSpoolOutlastsASlowSource(t *testing.T) {
 			}}
 			server := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				r.Body = timeoutBody{r.Body}
-				handler(f).ServeHTTP(w, r)
+				rpctest.Handler(f).ServeHTTP(w, r)
 			})
 			c, err := client.New(client.Config{Servers: []string{"node"}, HTTPClient: inMemory{"node": server}})
 			if err != nil {

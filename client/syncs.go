@@ -28,9 +28,6 @@ func (c *Client) NameSync(ctx context.Context, req *pb.NameSyncRequest) (string,
 func (c *Client) UpdateSync(ctx context.Context, values *pb.Sync, fields ...string) (*pb.Sync, error) {
 	req := &pb.UpdateSyncRequest{Sync: values, UpdateMask: &fieldmaskpb.FieldMask{Paths: fields}}
 	op := operation{name: "update sync", id: values.GetName()}
-	if err := c.checkFeed(ctx, op, req); err != nil {
-		return nil, err
-	}
 	return call[*pb.Sync](ctx, c, op, req)
 }
 
@@ -55,9 +52,6 @@ func (c *Client) ListSyncs(ctx context.Context, filter *pb.ListSyncsRequest) ite
 		req := proto.CloneOf(first)
 		req.PageToken = token
 		page, err := call[*pb.ListSyncsResponse](ctx, c, op, req)
-		if err == nil && req.GetAllNamespaces() && !page.GetAllNamespaces() {
-			err = errOneNamespace(op)
-		}
 		return page.GetSyncs(), page.GetNextPageToken(), err
 	})
 }
@@ -214,21 +208,14 @@ func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Messag
 
 // receive opens a stream and calls take for each message. done reports whether take stopped the stream by returning
 // false.
-func receive[M proto.Message](ctx context.Context, s *server, req proto.Message, take func(M) bool) (done bool, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	stream, err := s.stream(ctx, req)
-	if err != nil {
-		cancel()
-		return false, err
-	}
-	defer func() {
-		cancel()
-		_ = stream.Close() // the result is already known
-	}()
-	for stream.Receive() {
-		if !take(stream.Msg().Message.(M)) {
+func receive[M any](ctx context.Context, s *server, req proto.Message, take func(*M) bool) (done bool, err error) {
+	for message, err := range messages[M](ctx, s, req) {
+		if err != nil {
+			return false, err
+		}
+		if !take(message) {
 			return true, nil
 		}
 	}
-	return false, stream.Err()
+	return false, nil
 }

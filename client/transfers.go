@@ -38,7 +38,7 @@ func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest)
 		part := &pb.CreateTransfersRequest{Start: req.Start, NewDestinations: req.GetNewDestinations(), Brief: req.GetBrief()}
 		for size := 0; len(rest) > 0 && len(part.Transfers) < maxCreate; rest = rest[1:] {
 			t := rest[0]
-			size += max(proto.Size(t), strictSize(t))
+			size += proto.Size(t)
 			if size > maxCreateBytes && len(part.Transfers) > 0 {
 				break
 			}
@@ -82,9 +82,6 @@ func (c *Client) List(ctx context.Context, filter *pb.ListTransfersRequest) iter
 		req.PageToken = token
 		op := operation{name: "list transfers"}
 		page, err := call[*pb.ListTransfersResponse](ctx, c, op, req)
-		if err == nil && req.GetAllNamespaces() && !page.GetAllNamespaces() {
-			err = errOneNamespace(op)
-		}
 		return page.GetTransfers(), page.GetNextPageToken(), err
 	})
 }

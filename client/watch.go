@@ -2,9 +2,10 @@ package client
 
 import (
 	"context"
+	"errors"
+	"io"
 	"iter"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -76,28 +77,30 @@ type watch struct {
 // stream watches the transfers on a single server. It returns more == false if the caller stopped iterating. A stream
 // that ends while transfers are still pending means that the server is shutting down, and is treated as a failure.
 func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfer, error) bool) (failure *Error, more bool) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	s, err := w.retry.next().stream(ctx, &pb.WatchTransfersRequest{Ids: w.remaining(ids), SkipQueued: w.skipQueued, Brief: w.brief})
+	s, err := w.retry.next().send(ctx, &pb.WatchTransfersRequest{Ids: w.remaining(ids), SkipQueued: w.skipQueued, Brief: w.brief})
 	w.skipQueued = false
 	w.pauses = map[string]*pb.Transfer{}
 	if err != nil {
 		return translate(ctx, "watch transfers", "", err), true
 	}
-	defer s.Close()
+	defer s.close()
 	began := time.Now()
-	for s.Receive() {
+	for {
+		var response pb.WatchTransfersResponse
+		if err = s.receive(&response); err != nil {
+			break
+		}
 		w.retry.ok()
-		if t := s.Msg().Message.(*pb.WatchTransfersResponse).GetTransfer(); w.update(t) && !yield(t, nil) {
+		if t := response.GetTransfer(); w.update(t) && !yield(t, nil) {
 			return nil, false
 		}
 	}
 	// If the server accepted the stream and it stayed open for a while, a proxy probably closed it for being idle.
 	// Count that as a response, so that the idle time is not mistaken for a server outage.
-	if time.Since(began) >= w.retry.c.cfg.CallTimeout && strings.HasPrefix(s.ResponseHeader().Get("Content-Type"), "application/connect") {
+	if time.Since(began) >= w.retry.c.cfg.CallTimeout && s.answered() {
 		w.retry.ok()
 	}
-	if err := s.Err(); err != nil {
+	if !errors.Is(err, io.EOF) {
 		return translate(ctx, "watch transfers", "", err), true
 	}
 	if !w.all && len(w.pending) == 0 {

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -55,7 +56,7 @@ func TestWatchSurvivesARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	address := listener.Addr().String()
-	first := &http.Server{Handler: handler(&fakeServer{watch: func(ctx context.Context, _ []string, send func(*pb.Transfer)) error {
+	first := &http.Server{Handler: rpctest.Handler(&fakeServer{watch: func(ctx context.Context, _ []string, send func(*pb.Transfer)) error {
 		send(transferIn("a", pb.Transfer_RUNNING, 1))
 		<-ctx.Done()
 		return ctx.Err()
@@ -73,7 +74,7 @@ func TestWatchSurvivesARestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		second := &http.Server{Handler: handler(&fakeServer{watch: func(_ context.Context, _ []string, send func(*pb.Transfer)) error {
+		second := &http.Server{Handler: rpctest.Handler(&fakeServer{watch: func(_ context.Context, _ []string, send func(*pb.Transfer)) error {
 			send(transferIn("a", pb.Transfer_COMPLETED, 2))
 			return nil
 		}})}

@@ -14,8 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
-
+	"godwit/node/api/rpctest"
 	"godwit/node/internal/attach"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -56,25 +55,22 @@ func (c testCommand) end() {
 }
 
 func (c testCommand) create(id, source, destination string) error {
-	_, err := nodetest.Attached(c.Attachment).CreateTransfer(c.t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(c.Attachment).CreateTransfer(c.t.Context(), &pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: destination}},
-	}))
+	})
 	return err
 }
 
 // await returns a transfer when it has ended.
 func (c testCommand) await(id string) *pb.Transfer {
 	c.t.Helper()
-	stream, err := nodetest.Attached(c.Attachment).WatchTransfers(c.t.Context(), connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{id}}))
+	stream, err := nodetest.Attached(c.Attachment).WatchTransfers(c.t.Context(), &pb.WatchTransfersRequest{Ids: []string{id}})
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	defer func() { _ = stream.Close() }()
-	var last *pb.Transfer
-	for stream.Receive() {
-		last = stream.Msg().GetTransfer()
-	}
-	return last
+	final, _ := rpctest.Last(stream) // callers check the state
+	return final.GetTransfer()
 }
 
 func (c testCommand) get(id, source, destination string) *pb.Transfer {
@@ -133,12 +129,12 @@ func TestTransferWaitsForItsCommand(t *testing.T) {
 	first.end()
 
 	stranger := startCommand(t, dir, "stranger", settingsFor(nodetest.NewKeyedStore(t, nil)))
-	retry := connect.NewRequest(&pb.RetryTransferRequest{Id: "a"})
+	retry := &pb.RetryTransferRequest{Id: "a"}
 	if _, err := nodetest.Attached(stranger.Attachment).RetryTransfer(t.Context(), retry); err == nil || !strings.Contains(err.Error(), "different server") {
 		t.Errorf("retry with the settings for another server: %v", err)
 	}
 	again := startCommand(t, dir, "new", settingsFor(store))
-	if _, err := nodetest.Attached(again.Attachment).RetryTransfer(t.Context(), connect.NewRequest(retry.Msg)); err != nil {
+	if _, err := nodetest.Attached(again.Attachment).RetryTransfer(t.Context(), retry); err != nil {
 		t.Fatal(err)
 	}
 	wantCompleted(t, again.await("a"))

@@ -11,8 +11,6 @@ import (
 	"syscall"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/speedtest"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -50,11 +48,11 @@ func TestRepeatedDeathsOfCommands(t *testing.T) {
 				victims <- host.Process
 				// The process may end before it responds.
 				if life == 0 {
-					_, _ = client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+					_, _ = client.CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 						Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL}, Destination: &pb.Endpoint{Url: "file://" + dest}},
-					}))
+					})
 				} else {
-					_, _ = client.ResumeTransfer(t.Context(), connect.NewRequest(&pb.ResumeTransferRequest{Id: "t1"}))
+					_, _ = client.ResumeTransfer(t.Context(), &pb.ResumeTransferRequest{Id: "t1"})
 				}
 				_ = host.Wait()
 			}

@@ -10,8 +10,6 @@ import (
 	"sync"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/speedtest"
 	"godwit/node/nodetest"
 	"godwit/node/secret"
@@ -23,17 +21,17 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 	dir := t.TempDir()
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
-	_, err := nodetest.Attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(second).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{
 			Id: "t1", Source: &pb.Endpoint{Url: "http://127.0.0.1:1/f"},
 			Destination: &pb.Endpoint{Url: "file://" + filepath.Join(t.TempDir(), "f")},
 		}, Start: new(bool),
-	}))
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := nodetest.Attached(first).GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: "t1"}))
-	if err != nil || got.Msg.GetStatus() != pb.Transfer_IDLE {
+	got, err := nodetest.Attached(first).GetTransfer(t.Context(), &pb.GetTransferRequest{Id: "t1"})
+	if err != nil || got.GetStatus() != pb.Transfer_IDLE {
 		t.Fatalf("GetTransfer through the first process = %v, %v; want an IDLE transfer, nil", got, err)
 	}
 	for _, file := range []string{lockFile, socketFile, secret.KeyFile} {
@@ -57,9 +55,9 @@ func TestTheNextTakesOver(t *testing.T) {
 	dest := filepath.Join(t.TempDir(), "f")
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
-	_, err := nodetest.Attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(second).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
-	}))
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,17 +80,17 @@ func TestCompletedTransferHasNoCommand(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 100})
 	a := mustAttach(t, t.TempDir())
 	dest := filepath.Join(t.TempDir(), "f")
-	_, err := nodetest.Attached(a).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(a).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
 		Start:    new(false),
-	}))
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if command, _ := a.callers.SlotsOf("t1", ""); command == "" {
 		t.Fatal("the idle transfer has no command")
 	}
-	if _, err := nodetest.Attached(a).StartTransfer(t.Context(), connect.NewRequest(&pb.StartTransferRequest{Id: "t1"})); err != nil {
+	if _, err := nodetest.Attached(a).StartTransfer(t.Context(), &pb.StartTransferRequest{Id: "t1"}); err != nil {
 		t.Fatal(err)
 	}
 	if got := nodetest.FollowToEnd(t, a); got.GetStatus() != pb.Transfer_COMPLETED {
@@ -133,7 +131,7 @@ func TestSocketOfALongPath(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), strings.Repeat("long", 40))
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
-	if _, err := nodetest.Attached(second).ListTransfers(t.Context(), connect.NewRequest(&pb.ListTransfersRequest{})); err != nil {
+	if _, err := nodetest.Attached(second).ListTransfers(t.Context(), &pb.ListTransfersRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	socket, err := socketPath(dir)

@@ -11,9 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/speedtest"
+	"godwit/node/api/rpctest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -131,9 +130,9 @@ func (c *trio) work(ips ...string) {
 }
 
 func (c *trio) complete(ip, id string) {
-	api := godwitv1connect.NewTransferServiceClient(c.Servers.Client(), "http://"+ip+":7480")
+	api := godwitv1connect.NewTransferServiceClient(rpctest.Client(c.Servers.Client(), "http://"+ip+":7480"))
 	transfer := nodetest.Between(id, c.origin.URL("/"+id), "file://"+c.Shared.Root+"/"+id)
-	_, err := api.CreateTransfer(c.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: transfer}))
+	_, err := api.CreateTransfer(c.Context(), &pb.CreateTransferRequest{Transfer: transfer})
 	if err != nil {
 		c.Errorf("create %s at %s: %v", id, ip, err)
 		return

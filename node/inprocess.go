@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"io"
 	"net/http"
+	"strings"
 )
 
 // inProcess is an HTTP transport for a node that runs in the same process. It calls the node's API handler directly,
@@ -26,7 +27,7 @@ func (t *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 		return t.Transport.RoundTrip(r)
 	default:
 	}
-	if r.Header.Get("Content-Type") != unary {
+	if media, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";"); media != unary {
 		return t.Transport.RoundTrip(r)
 	}
 	defer r.Body.Close()

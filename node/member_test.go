@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors"
@@ -73,18 +72,18 @@ func TestNodesFormACluster(t *testing.T) {
 				at, other = other, at
 			}
 			no := false
-			_, err := at.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Start: &no, Transfer: &pb.Transfer{
+			_, err := at.CreateTransfer(t.Context(), &pb.CreateTransferRequest{Start: &no, Transfer: &pb.Transfer{
 				Id: id, Source: &pb.Endpoint{Url: "https://origin.example/" + id + "?token=secret"},
 				Destination: &pb.Endpoint{Url: "file://" + filepath.Join(p.Root, id)}, Headers: []*pb.Header{{Name: "X-Key", Value: "secret"}},
-			}}))
+			}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := other.GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: id}))
-			if err != nil || got.Msg.GetStatus() != pb.Transfer_IDLE || strings.Contains(got.Msg.String(), "secret") {
+			got, err := other.GetTransfer(t.Context(), &pb.GetTransferRequest{Id: id})
+			if err != nil || got.GetStatus() != pb.Transfer_IDLE || strings.Contains(got.String(), "secret") {
 				t.Fatalf("GetTransfer at another node = %v, %v; want an IDLE transfer without its secrets, nil", got, err)
 			}
-			if _, err := other.CancelTransfer(t.Context(), connect.NewRequest(&pb.CancelTransferRequest{Id: id, Reason: "enough"})); err != nil {
+			if _, err := other.CancelTransfer(t.Context(), &pb.CancelTransferRequest{Id: id, Reason: "enough"}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -179,8 +178,8 @@ func TestCompareNodes(t *testing.T) {
 		"an empty response": {&clusterpb.HelloResult{}, "secrets-key-file"},
 	} {
 		err := compareKeys("n2", ours, tc.res)
-		var ce *config.Error
-		if (tc.key == "" && err != nil) || (tc.key != "" && (!errors.As(err, &ce) || ce.Key != tc.key)) {
+		ce, ok := errors.AsType[*config.Error](err)
+		if (tc.key == "" && err != nil) || (tc.key != "" && (!ok || ce.Key != tc.key)) {
 			t.Errorf("%s: %v, want %q", name, err, tc.key)
 		}
 	}

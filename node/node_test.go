@@ -19,9 +19,10 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/internal/speedtest"
+	"godwit/node/api/rpctest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -36,11 +37,11 @@ func TestNodeDownloadsAFile(t *testing.T) {
 	n := startNode(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}})
 	client := nodetest.RPC(n)
 	dest := filepath.Join(root, "f")
-	_, err := client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	_, err := client.CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f?token=CANARY")}, Destination: &pb.Endpoint{Url: "file://" + dest},
 		Headers:   []*pb.Header{{Name: "Authorization", Value: "Bearer CANARY"}},
 		Checksums: &pb.Checksums{Sha256: origin.SHA256()},
-	}}))
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,17 +58,20 @@ func TestNodeDownloadsAFile(t *testing.T) {
 func checkRead(t *testing.T, client godwitv1connect.TransferServiceClient, id string, origin *webtest.Origin) {
 	t.Helper()
 	const offset = 1 << 20
-	stream, err := client.ReadTransfer(t.Context(), connect.NewRequest(&pb.ReadTransferRequest{Id: id, Offset: offset}))
+	stream, err := client.ReadTransfer(t.Context(), &pb.ReadTransferRequest{Id: id, Offset: offset})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = stream.Close() }()
 	var n int64
-	for stream.Receive() {
-		n += int64(len(stream.Msg().GetData()))
+	for response, err := range rpctest.Messages(stream) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		n += int64(len(response.GetData()))
 	}
-	if stream.Err() != nil || n != origin.Content().Size-offset {
-		t.Fatalf("read %d bytes, %v", n, stream.Err())
+	if n != origin.Content().Size-offset {
+		t.Fatalf("read %d bytes", n)
 	}
 }
 
@@ -112,7 +116,7 @@ func TestNodeRefusesWhatItNeverRuns(t *testing.T) {
 			if tt.mirror != "" {
 				m.Mirrors = []*pb.Endpoint{{Url: tt.mirror}}
 			}
-			_, err := nodetest.RPC(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m}))
+			_, err := nodetest.RPC(n).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: m})
 			if connect.CodeOf(err) != connect.CodePermissionDenied || !strings.Contains(err.Error(), string(tt.code)) {
 				t.Errorf("%s: %v, want %s", name, err, tt.code)
 			}
@@ -333,9 +337,9 @@ func TestStopLeavesNothingOwned(t *testing.T) {
 		}
 		n, stop := nodetest.Run(t.Context(), t, New, cfg)
 		defer stop()
-		_, err := nodetest.RPC(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+		_, err := nodetest.RPC(n).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 			Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + filepath.Join(root, "f")},
-		}}))
+		}})
 		if err != nil {
 			t.Fatal(err)
 		}

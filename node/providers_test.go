@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/node/internal/attach"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -59,7 +57,7 @@ func TestCommandsUseTheirOwnAccountAndToken(t *testing.T) {
 	if err := expired.create("c", "gs://bucket/key", "file://"+t.TempDir()+"/f"); err == nil || !strings.Contains(err.Error(), "log in again") {
 		t.Errorf("without a token: %v", err)
 	}
-	_, err := nodetest.Attached(host.Attachment).RetryTransfer(t.Context(), connect.NewRequest(&pb.RetryTransferRequest{Id: "b"}))
+	_, err := nodetest.Attached(host.Attachment).RetryTransfer(t.Context(), &pb.RetryTransferRequest{Id: "b"})
 	if err == nil || !strings.Contains(err.Error(), "different server or account") {
 		t.Errorf("retry in another account: %v", err)
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"golang.org/x/sync/singleflight"
 
 	"godwit/actors"
@@ -49,7 +49,7 @@ func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
 
 // wantsStoreCheck reports whether a request has the header Godwit-Check-Store.
 func wantsStoreCheck(ctx context.Context) bool {
-	call, ok := connect.CallInfoForHandlerContext(ctx)
+	call, ok := connect.CallInfoForServerContext(ctx)
 	return ok && call.RequestHeader().Get("Godwit-Check-Store") != ""
 }
 

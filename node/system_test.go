@@ -16,11 +16,13 @@ import (
 	"syscall"
 	"testing"
 
-	"connectrpc.com/connect"
-	"connectrpc.com/grpchealth"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 
+	"godwit/node/api/rpctest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
+	healthv1 "godwit/protos/godwit/health/v1"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
@@ -166,9 +168,9 @@ func TestNodeOnS3(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 5, Size: 20 << 20})
 	n := startNode(t, config.Config{StateStore: "s3://state/cluster?endpoint=" + fake.Endpoint, EgressAllow: []string{"127.0.0.0/8"}})
 	client := nodetest.RPC(n)
-	_, err := client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	_, err := client.CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "s3://bucket/key"},
-	}}))
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,9 +178,9 @@ func TestNodeOnS3(t *testing.T) {
 		t.Fatalf("the download to S3 ended as %v, want COMPLETED with a CRC64", got)
 	}
 	checkRead(t, client, "t1", origin)
-	_, err = client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	_, err = client.CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "s3://state/cluster/nodes/n1"},
-	}}))
+	}})
 	if err == nil {
 		t.Error("a transfer may overwrite records")
 	}
@@ -204,20 +206,28 @@ func TestSocketIsPrivateFromTheStart(t *testing.T) {
 func TestGRPCHealthFollowsReadiness(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, nodetest.WithRootToken(t, config.Config{}))
-	health := grpchealth.NewClient(nodetest.GRPCClient(t), "http://"+n.Addr(), connect.WithGRPC())
-	want := func(status grpchealth.Status) {
+	rpc := rpctest.Client(nodetest.GRPCClient(t), "http://"+n.Addr(), connecthttp.WithGRPC())
+	call := func(method, service string) (*healthv1.HealthCheckResponse, error) {
+		res := &healthv1.HealthCheckResponse{}
+		spec := connect.Spec{Procedure: "/grpc.health.v1.Health/" + method}
+		return res, rpc.CallUnary(t.Context(), spec, &healthv1.HealthCheckRequest{Service: service}, res)
+	}
+	if _, err := call("Watch", ""); connect.CodeOf(err) != connect.CodeUnimplemented {
+		t.Errorf("Watch: %v, want unimplemented", err)
+	}
+	want := func(status healthv1.HealthCheckResponse_ServingStatus) {
 		t.Helper()
 		for _, service := range []string{"", "godwit.v1.SyncService"} {
-			if got, err := health.Check(t.Context(), &grpchealth.CheckRequest{Service: service}); err != nil || got.Status != status {
+			if got, err := call("Check", service); err != nil || got.GetStatus() != status {
 				t.Errorf("service %q: %v, %v, want %s", service, got, err, status)
 			}
 		}
 	}
-	want(grpchealth.StatusServing)
+	want(healthv1.HealthCheckResponse_SERVING_STATUS_SERVING)
 	n.readiness.drain(true)
-	want(grpchealth.StatusNotServing)
+	want(healthv1.HealthCheckResponse_SERVING_STATUS_NOT_SERVING)
 	for service, code := range map[string]connect.Code{"other": connect.CodeNotFound, strings.Repeat("x", 2000): connect.CodeResourceExhausted} {
-		if _, err := health.Check(t.Context(), &grpchealth.CheckRequest{Service: service}); connect.CodeOf(err) != code {
+		if _, err := call("Check", service); connect.CodeOf(err) != code {
 			t.Errorf("service %.10s: %v, want %s", service, err, code)
 		}
 	}

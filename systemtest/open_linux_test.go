@@ -46,7 +46,10 @@ func (w *world) openWithSocket() (m *godwit.Manager, socket func() string) {
 func TestOpenExplainsItsFailure(t *testing.T) {
 	w := newWorld(t)
 	old := w.script("old", "echo unknown flag >&2; exit 2")
-	for program, want := range map[string]error{old: godwit.ErrOutdated, w.dir + "/none": exec.ErrNotFound, "no-godwit": exec.ErrNotFound} {
+	noRevision := w.script("no-revision", `echo '{"protocol":1,"socket":"/nowhere"}'; cat >/dev/null`)
+	for program, want := range map[string]error{
+		old: godwit.ErrOutdated, noRevision: godwit.ErrOutdated, w.dir + "/none": exec.ErrNotFound, "no-godwit": exec.ErrNotFound,
+	} {
 		if _, err := godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Program: program}); !errors.Is(err, want) {
 			t.Errorf("with the program %s: got %v, want %v", program, err, want)
 		}

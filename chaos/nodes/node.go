@@ -70,10 +70,20 @@ func (n *Node) ip() string { return n.API[:strings.LastIndexByte(n.API, ':')] }
 // NewClient returns an additional client for the node, for example with a different token or namespace.
 func (n *Node) NewClient(cfg client.Config) (*client.Client, error) {
 	cfg.Servers = []string{n.URL()}
-	cfg.HTTPClient = n.http
+	cfg.HTTPClient = anyRevision{n.http}
 	cfg.Token = cmp.Or(cfg.Token, n.token)
 	cfg.CallTimeout = 10 * time.Second
 	return client.New(cfg)
+}
+
+// anyRevision omits the API revision from requests, like a client that is upgraded after the nodes.
+type anyRevision struct{ next *http.Client }
+
+func (a anyRevision) Do(r *http.Request) (*http.Response, error) {
+	if media, _, found := strings.Cut(r.Header.Get("Content-Type"), ";"); found {
+		r.Header.Set("Content-Type", media)
+	}
+	return a.next.Do(r)
 }
 
 // Shun permanently excludes the node from [Cluster.Live], like a load balancer removing a broken server.

@@ -92,9 +92,9 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // import panics and lazyregexp.
 var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "actors/record/upgrade", "internal/...", "syncs", "syncs/filter", "syncs/plan", "storage/disk", "transfer/...", "protos/..."},
-	".":        {"client", "internal/abspath", "internal/journal", "protos/godwit/v1"},
+	".":        {"client", "internal/abspath", "internal/apirevision", "internal/journal", "protos/godwit/v1"},
 	"examples": {".", "client"},
-	"client":   {"protos/..."},
+	"client":   {"internal/apirevision", "protos/..."},
 	"embedded": {"client", "node", "node/background/handover", "node/config", "protos/godwit/v1"},
 	"node":     {"actors", "actors/record/...", "cluster/...", "syncs/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "syncs", "syncs/batch", "syncs/filetree", "syncs/filter", "syncs/pages", "syncs/plan", "syncs/syncio", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/outflow", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
@@ -254,7 +254,7 @@ var owners = map[string][]string{
 	"github.com/standard-webhooks":        {"internal/webhook"},
 	"github.com/dunglas/httpsfv":          {"storage/backend/web/httpupload"},
 	"github.com/chromedp":                 {"bench"},
-	"connectrpc.com/grpcreflect":          {}, // of tests alone: it slows every start
+	"connectrpc.com/grpcreflect":          {"node/api"},
 	"github.com/pkg/sftp":                 {"storage/backend/sftp/sftptest"},
 	"go.opentelemetry.io/otel":            {"actors", "node/internal/telemetry"},
 	"github.com/coreos/go-oidc":           {"node/api/auth"},

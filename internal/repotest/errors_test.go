@@ -16,7 +16,7 @@ var decisionByText = regexp.MustCompile(
 		`strings\.(Contains|Cut\w*|Has\w+|Index)\([\w.()]*(\b(e|err|cause|failure|Err)|Error\(\w*\))\.(Op|Message|GetMessage\(\)), ("|Err|\w+Op\b)`)
 
 // readersOfText read errors that released versions have stored or sent, which have no field for the reason.
-var readersOfText = []string{"transfer/errcode/text.go", "client/outdated.go"}
+var readersOfText = []string{"transfer/errcode/text.go"}
 
 func TestNoDecisionDependsOnTheTextOfAnError(t *testing.T) {
 	for _, line := range []string{

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -13,12 +14,16 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/internal/apirevision"
 	"godwit/node/api/apigate"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer"
@@ -56,8 +61,8 @@ func startAPI(t *testing.T, change func(*Config)) *testAPI {
 	return a
 }
 
-func (a *testAPI) connect(opts ...connect.ClientOption) godwitv1connect.TransferServiceClient {
-	return godwitv1connect.NewTransferServiceClient(a.Client(), a.URL, opts...)
+func (a *testAPI) connect(opts ...connecthttp.Option) godwitv1connect.TransferServiceClient {
+	return godwitv1connect.NewTransferServiceClient(rpctest.Client(a.Client(), a.URL, opts...))
 }
 
 // post calls a method as curl would and returns the status and the body. The service is
@@ -274,21 +279,21 @@ func TestListPages(t *testing.T) {
 	for _, id := range []string{"a", "b", "c", "d", "e"} {
 		m := newMessage()
 		m.Id = id
-		if _, err := client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m})); err != nil {
+		if _, err := client.CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: m}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	var ids []string
 	req := &pb.ListTransfersRequest{PageSize: 2, Statuses: []pb.Transfer_Status{pb.Transfer_QUEUED}}
 	for {
-		page, err := client.ListTransfers(t.Context(), connect.NewRequest(req))
+		page, err := client.ListTransfers(t.Context(), req)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, m := range page.Msg.GetTransfers() {
+		for _, m := range page.GetTransfers() {
 			ids = append(ids, m.GetId())
 		}
-		req.PageToken = page.Msg.GetNextPageToken()
+		req.PageToken = page.GetNextPageToken()
 		if req.PageToken == "" {
 			break
 		}
@@ -358,13 +363,13 @@ func FuzzPageToken(f *testing.F) {
 }
 
 func TestWatchStreamsUntilTerminal(t *testing.T) {
-	for name, opts := range map[string][]connect.ClientOption{
-		"connect": nil, "json": {connect.WithProtoJSON()}, "grpc": {connect.WithGRPC()}, "grpc-web": {connect.WithGRPCWeb()},
+	for name, opts := range map[string][]connecthttp.Option{
+		"connect": nil, "json": {connecthttp.WithProtoJSON()}, "grpc": {connecthttp.WithGRPC()}, "grpc-web": {connecthttp.WithGRPCWeb()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := startAPI(t, nil)
 			stream, err := a.connect(opts...).WatchTransfers(t.Context(),
-				connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1", "t1"}}))
+				&pb.WatchTransfersRequest{Ids: []string{"t1", "t1"}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -372,16 +377,17 @@ func TestWatchStreamsUntilTerminal(t *testing.T) {
 			want := []transfer.Phase{transfer.PhaseRunning, transfer.PhaseCompleted}
 			for _, phase := range want {
 				a.engine.changes <- &record.View{State: transfer.State{Phase: phase, Spec: request.Spec{ID: "t1"}}}
-				if !stream.Receive() {
-					t.Fatal(stream.Err())
+				response, err := stream.Receive()
+				if err != nil {
+					t.Fatal(err)
 				}
-				if got := stream.Msg().GetTransfer().GetStatus().String(); got != string(phase) {
+				if got := response.GetTransfer().GetStatus().String(); got != string(phase) {
 					t.Fatalf("status %s, want %s", got, phase)
 				}
 			}
 			close(a.engine.changes)
-			if stream.Receive() || stream.Err() != nil {
-				t.Fatalf("the stream continues, or failed: %v", stream.Err())
+			if _, err := stream.Receive(); !errors.Is(err, io.EOF) {
+				t.Fatalf("the stream continues, or failed: %v", err)
 			}
 		})
 	}
@@ -389,37 +395,37 @@ func TestWatchStreamsUntilTerminal(t *testing.T) {
 
 func TestStreamsEndWhenTheNodeStops(t *testing.T) {
 	a := startAPI(t, nil)
-	stream, err := a.connect().WatchTransfers(t.Context(), connect.NewRequest(&pb.WatchTransfersRequest{}))
+	stream, err := a.connect().WatchTransfers(t.Context(), &pb.WatchTransfersRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = stream.Close() }()
 	close(a.closing)
-	if stream.Receive() {
-		t.Fatal("a message came")
-	}
-	if got := connect.CodeOf(stream.Err()); got != connect.CodeUnavailable {
-		t.Fatalf("the stream ended with %v", stream.Err())
+	if response, err := stream.Receive(); connect.CodeOf(err) != connect.CodeUnavailable {
+		t.Fatalf("the stream gave %v, %v; want unavailable", response, err)
 	}
 }
 
 func TestReadStreamsFromOffset(t *testing.T) {
 	a := startAPI(t, nil)
 	a.engine.result = bytes.Repeat([]byte("0123456789"), 100_000)
-	stream, err := a.connect().ReadTransfer(t.Context(), connect.NewRequest(&pb.ReadTransferRequest{Id: "t1", Offset: 15}))
+	stream, err := a.connect().ReadTransfer(t.Context(), &pb.ReadTransferRequest{Id: "t1", Offset: 15})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = stream.Close() }()
 	var got []byte
-	for stream.Receive() {
-		if n := len(stream.Msg().GetData()); n > readChunk {
+	for response, err := range rpctest.Messages(stream) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n := len(response.GetData()); n > readChunk {
 			t.Fatalf("a chunk of %d bytes", n)
 		}
-		got = append(got, stream.Msg().GetData()...)
+		got = append(got, response.GetData()...)
 	}
-	if stream.Err() != nil || !bytes.Equal(got, a.engine.result[15:]) {
-		t.Fatalf("%d bytes, %v", len(got), stream.Err())
+	if !bytes.Equal(got, a.engine.result[15:]) {
+		t.Fatalf("%d bytes", len(got))
 	}
 }
 
@@ -433,17 +439,17 @@ func TestExplain(t *testing.T) {
 }
 
 func TestErrorDetailReachesClients(t *testing.T) {
-	for name, opts := range map[string][]connect.ClientOption{
-		"connect": nil, "json": {connect.WithProtoJSON()}, "grpc": {connect.WithGRPC()}, "grpc-web": {connect.WithGRPCWeb()},
+	for name, opts := range map[string][]connecthttp.Option{
+		"connect": nil, "json": {connecthttp.WithProtoJSON()}, "grpc": {connecthttp.WithGRPC()}, "grpc-web": {connecthttp.WithGRPCWeb()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := startAPI(t, nil)
-			_, err := a.connect(opts...).GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: "none"}))
-			var ce *connect.Error
-			if !errors.As(err, &ce) || ce.Code() != connect.CodeNotFound || len(ce.Details()) != 1 {
+			_, err := a.connect(opts...).GetTransfer(t.Context(), &pb.GetTransferRequest{Id: "none"})
+			ce, ok := errors.AsType[*connect.Error](err)
+			if !ok || ce.Code() != connect.CodeNotFound || len(ce.Details()) != 1 {
 				t.Fatalf("GetTransfer of an unknown id: %v, want not_found with one detail", err)
 			}
-			detail, err := ce.Details()[0].Value()
+			detail, err := connectproto.UnmarshalErrorDetail(ce.Details()[0])
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -454,6 +460,23 @@ func TestErrorDetailReachesClients(t *testing.T) {
 				t.Fatalf("detail %v, want %v", got, want)
 			}
 		})
+	}
+}
+
+func TestLaterRevisionIsNotExecuted(t *testing.T) {
+	a := startAPI(t, nil)
+	create := func(revision int) (int, string) {
+		return a.post(t, "CreateTransfer", goodTransfer, "Content-Type", fmt.Sprintf("application/json; revision=%d", revision))
+	}
+	status, body := create(apirevision.Current + 1)
+	wantFailure(t, status, body, http.StatusUnsupportedMediaType, errcode.MediaType, "")
+	if status, body := create(apirevision.Current); status != http.StatusOK || a.engine.creates != 1 {
+		t.Errorf("the current revision got %d %s after %d creations, want 200 and 1", status, body, a.engine.creates)
+	}
+	ctx, call := connect.NewClientContext(t.Context())
+	_, err := a.connect().GetTransfer(ctx, &pb.GetTransferRequest{Id: "none"})
+	if got := apirevision.Parse(call.ResponseHeader().Get(apirevision.Header)); got != apirevision.Current {
+		t.Errorf("the response (%v) announces revision %d, want %d", err, got, apirevision.Current)
 	}
 }
 
@@ -516,14 +539,14 @@ func TestNothingSecretIsShown(t *testing.T) {
 }
 
 func TestMessagesTooLargeInEveryProtocol(t *testing.T) {
-	for name, opts := range map[string][]connect.ClientOption{
-		"connect": nil, "json": {connect.WithProtoJSON()}, "grpc": {connect.WithGRPC()}, "grpc-web": {connect.WithGRPCWeb()},
+	for name, opts := range map[string][]connecthttp.Option{
+		"connect": nil, "json": {connecthttp.WithProtoJSON()}, "grpc": {connecthttp.WithGRPC()}, "grpc-web": {connecthttp.WithGRPCWeb()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := startAPI(t, nil)
 			m := newMessage()
 			m.Body = make([]byte, 5<<20)
-			_, err := a.connect(opts...).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m}))
+			_, err := a.connect(opts...).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: m})
 			// The server may close the connection before the client has sent the whole request.
 			if code := connect.CodeOf(err); code != connect.CodeResourceExhausted && code != connect.CodeUnavailable && code != connect.CodeUnknown {
 				t.Fatalf("CreateTransfer with a body of 5 MiB: %v, want resource_exhausted, unavailable or unknown", err)

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
@@ -34,8 +33,8 @@ var bulkActions = map[pb.BulkTransfersRequest_Action]bulkJob{
 	},
 }
 
-func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.BulkTransfersRequest]) (*connect.Response[pb.BulkTransfersResponse], error) {
-	job, err := s.job(ctx, req.Msg)
+func (s *service) BulkTransfers(ctx context.Context, req *pb.BulkTransfersRequest) (*pb.BulkTransfersResponse, error) {
+	job, err := s.job(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +56,7 @@ func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.Bul
 	for id, e := range done.Refused {
 		out.Refused[namespace.Plain(id)] = translate.ErrorIn(caller.Namespace(ctx), e)
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
 // job validates a request and converts it to a bulkJob.

@@ -164,8 +164,8 @@ func (r *bulkRun) change(ctx context.Context, id string) error {
 
 // refused records why a transfer was not changed. The job continues unless the caller disconnected.
 func (r *bulkRun) refused(id string, err error) error {
-	var known *errcode.Error
-	if !errors.As(err, &known) {
+	known, ok := errors.AsType[*errcode.Error](err)
+	if !ok {
 		return err
 	}
 	r.mu.Lock()

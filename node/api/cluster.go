@@ -7,8 +7,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"connectrpc.com/connect"
-
 	"godwit/actors"
 	"godwit/internal/caller"
 	"godwit/node/api/apigate"
@@ -46,7 +44,7 @@ var _ godwitv1connect.ClusterServiceHandler = (*service)(nil)
 
 var nodes = kind[actors.NodeStatus, pb.Node]{checkNodeName, func(n actors.NodeStatus) string { return n.Name }, translate.ToNode}
 
-func (s *service) ListNodes(ctx context.Context, _ *connect.Request[pb.ListNodesRequest]) (*connect.Response[pb.ListNodesResponse], error) {
+func (s *service) ListNodes(ctx context.Context, _ *pb.ListNodesRequest) (*pb.ListNodesResponse, error) {
 	members, err := s.members(ctx)
 	if err != nil {
 		return nil, err
@@ -59,34 +57,34 @@ func (s *service) ListNodes(ctx context.Context, _ *connect.Request[pb.ListNodes
 			out.Nodes = append(out.Nodes, translate.ToNode(member))
 		}
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
-func (s *service) GetNode(ctx context.Context, req *connect.Request[pb.GetNodeRequest]) (*connect.Response[pb.Node], error) {
-	return nodes.call(ctx, req.Msg.GetName(), s.member)
+func (s *service) GetNode(ctx context.Context, req *pb.GetNodeRequest) (*pb.Node, error) {
+	return nodes.call(ctx, req.GetName(), s.member)
 }
 
 // DrainNode responds once a node has handed off all its jobs. If the serving node stops in the meantime, the caller is
 // told to retry on another node, which continues waiting.
-func (s *service) DrainNode(ctx context.Context, req *connect.Request[pb.DrainNodeRequest]) (*connect.Response[pb.Node], error) {
+func (s *service) DrainNode(ctx context.Context, req *pb.DrainNodeRequest) (*pb.Node, error) {
 	ctx, cancel := s.untilClosing(ctx)
 	defer cancel()
-	return nodes.call(ctx, req.Msg.GetName(), s.cluster.Drain)
+	return nodes.call(ctx, req.GetName(), s.cluster.Drain)
 }
 
-func (s *service) CordonNode(ctx context.Context, req *connect.Request[pb.CordonNodeRequest]) (*connect.Response[pb.Node], error) {
-	return nodes.call(ctx, req.Msg.GetName(), s.cordon(true))
+func (s *service) CordonNode(ctx context.Context, req *pb.CordonNodeRequest) (*pb.Node, error) {
+	return nodes.call(ctx, req.GetName(), s.cordon(true))
 }
 
-func (s *service) UncordonNode(ctx context.Context, req *connect.Request[pb.UncordonNodeRequest]) (*connect.Response[pb.Node], error) {
-	return nodes.call(ctx, req.Msg.GetName(), s.cordon(false))
+func (s *service) UncordonNode(ctx context.Context, req *pb.UncordonNodeRequest) (*pb.Node, error) {
+	return nodes.call(ctx, req.GetName(), s.cordon(false))
 }
 
-func (s *service) DeleteNode(ctx context.Context, req *connect.Request[pb.DeleteNodeRequest]) (*connect.Response[pb.DeleteNodeResponse], error) {
-	return connect.NewResponse(&pb.DeleteNodeResponse{}), nodes.remove(ctx, req.Msg.GetName(), s.cluster.RemoveNode)
+func (s *service) DeleteNode(ctx context.Context, req *pb.DeleteNodeRequest) (*pb.DeleteNodeResponse, error) {
+	return &pb.DeleteNodeResponse{}, nodes.remove(ctx, req.GetName(), s.cluster.RemoveNode)
 }
 
-func (s *service) ListHosts(ctx context.Context, _ *connect.Request[pb.ListHostsRequest]) (*connect.Response[pb.ListHostsResponse], error) {
+func (s *service) ListHosts(ctx context.Context, _ *pb.ListHostsRequest) (*pb.ListHostsResponse, error) {
 	hosts, err := s.cluster.Hosts(ctx)
 	if err != nil {
 		return nil, err
@@ -95,7 +93,7 @@ func (s *service) ListHosts(ctx context.Context, _ *connect.Request[pb.ListHosts
 	for _, host := range hosts {
 		out.Hosts = append(out.Hosts, translate.ToHost(host))
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
 // checkNodeName is request.CheckID with a different message. Node names have the same alphabet as
@@ -148,17 +146,17 @@ func (s *service) cordon(cordoned bool) func(context.Context, string) (actors.No
 // longestOpening is the maximum duration for which OpenLink can override a network link's restrictions.
 const longestOpening = 31 * 24 * time.Hour
 
-func (s *service) ListLinks(context.Context, *connect.Request[pb.ListLinksRequest]) (*connect.Response[pb.ListLinksResponse], error) {
+func (s *service) ListLinks(context.Context, *pb.ListLinksRequest) (*pb.ListLinksResponse, error) {
 	out := &pb.ListLinksResponse{}
 	for _, l := range s.cluster.Links() {
 		out.Links = append(out.Links, translate.ToLink(l))
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
-func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLinkRequest]) (*connect.Response[pb.Link], error) {
-	d := req.Msg.GetDuration().AsDuration()
-	by := req.Msg.GetBy()
+func (s *service) OpenLink(ctx context.Context, req *pb.OpenLinkRequest) (*pb.Link, error) {
+	d := req.GetDuration().AsDuration()
+	by := req.GetBy()
 	switch {
 	case d < 0 || d > longestOpening:
 		return nil, &errcode.Error{Code: errcode.Duration, Field: "duration", Message: "cannot open a network link for more than 31 days"}
@@ -169,9 +167,9 @@ func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLink
 		by = name + " (" + by + ")"
 	}
 	by = cmp.Or(by, caller.Name(ctx), auth.Anonymous)
-	opened, err := s.cluster.OpenLink(ctx, req.Msg.GetName(), d, by)
+	opened, err := s.cluster.OpenLink(ctx, req.GetName(), d, by)
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(translate.ToLink(opened)), nil
+	return translate.ToLink(opened), nil
 }

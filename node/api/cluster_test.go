@@ -8,10 +8,12 @@ import (
 	"sync"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"godwit/actors"
 	"godwit/node/api/auth"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
@@ -110,8 +112,8 @@ func (f *fakeCluster) RemoveNode(_ context.Context, name string) error {
 	return err
 }
 
-func (a *testAPI) nodes(opts ...connect.ClientOption) godwitv1connect.ClusterServiceClient {
-	return godwitv1connect.NewClusterServiceClient(a.Client(), a.URL, opts...)
+func (a *testAPI) nodes(opts ...connecthttp.Option) godwitv1connect.ClusterServiceClient {
+	return godwitv1connect.NewClusterServiceClient(rpctest.Client(a.Client(), a.URL, opts...))
 }
 
 const (
@@ -178,7 +180,7 @@ func TestNodesFailLikeTransfers(t *testing.T) {
 		}
 	}
 	a.cluster.err = errcode.Errorf(errcode.NodeUnreachable, "n1 does not answer")
-	_, err := a.nodes().CordonNode(t.Context(), connect.NewRequest(&pb.CordonNodeRequest{Name: "n1"}))
+	_, err := a.nodes().CordonNode(t.Context(), &pb.CordonNodeRequest{Name: "n1"})
 	if connect.CodeOf(err) != connect.CodeUnavailable {
 		t.Errorf("an unreachable node: %v", err)
 	}
@@ -210,8 +212,8 @@ func TestNodesNeedTheToken(t *testing.T) {
 }
 
 func TestDrainAnswersWhenNothingIsLeft(t *testing.T) {
-	for name, opts := range map[string][]connect.ClientOption{
-		"connect": nil, "json": {connect.WithProtoJSON()}, "grpc": {connect.WithGRPC()}, "grpc-web": {connect.WithGRPCWeb()},
+	for name, opts := range map[string][]connecthttp.Option{
+		"connect": nil, "json": {connecthttp.WithProtoJSON()}, "grpc": {connecthttp.WithGRPC()}, "grpc-web": {connecthttp.WithGRPCWeb()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := startAPI(t, nil)
@@ -219,12 +221,12 @@ func TestDrainAnswersWhenNothingIsLeft(t *testing.T) {
 				<-a.cluster.began
 				close(a.cluster.drained)
 			}()
-			got, err := a.nodes(opts...).DrainNode(t.Context(), connect.NewRequest(&pb.DrainNodeRequest{Name: "n1"}))
+			got, err := a.nodes(opts...).DrainNode(t.Context(), &pb.DrainNodeRequest{Name: "n1"})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got.Msg.GetState() != pb.Node_DRAINING || got.Msg.GetShards() != 0 {
-				t.Errorf("drained: %v", got.Msg)
+			if got.GetState() != pb.Node_DRAINING || got.GetShards() != 0 {
+				t.Errorf("drained: %v", got)
 			}
 		})
 	}
@@ -238,7 +240,7 @@ func TestDrainEndsItsWaitWithTheCaller(t *testing.T) {
 		<-a.cluster.began
 		cancel()
 	}()
-	_, err := a.nodes().DrainNode(ctx, connect.NewRequest(&pb.DrainNodeRequest{Name: "n1"}))
+	_, err := a.nodes().DrainNode(ctx, &pb.DrainNodeRequest{Name: "n1"})
 	if connect.CodeOf(err) != connect.CodeCanceled {
 		t.Errorf("the caller got %v", err)
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"godwit/actors"
 	"godwit/internal/caller"
 	"godwit/node/api/translate"
@@ -23,17 +21,17 @@ var completions = ownedKind(checkCompletionID, func(c actors.Completion) string 
 // maxAdded is the maximum number of transfers that one call can add to a completion group.
 const maxAdded = 10000
 
-func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Request[pb.CreateCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	if e := s.resolveTemplate(ctx, req.Msg.GetCompletionGroup().GetSubmit().GetTransfer()); e != nil {
+func (s *service) CreateCompletionGroup(ctx context.Context, req *pb.CreateCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	if e := s.resolveTemplate(ctx, req.GetCompletionGroup().GetSubmit().GetTransfer()); e != nil {
 		return nil, e
 	}
-	spec, made, e := s.names.ToCompletionSpec(req.Msg.GetCompletionGroup())
+	spec, made, e := s.names.ToCompletionSpec(req.GetCompletionGroup())
 	if e != nil {
 		return nil, e
 	}
 	spec.ID = caller.Qualify(ctx, spec.ID)
-	found, isNew, err := s.createCompletion(ctx, spec, &made, req.Msg.GetAgain())
-	if errors.As(err, &e) {
+	found, isNew, err := s.createCompletion(ctx, spec, &made, req.GetAgain())
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		err = translate.CompletionField(e)
 	}
 	if err != nil {
@@ -43,7 +41,7 @@ func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Reques
 	if isNew && made != "" {
 		out.Webhook.Secret = made
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
 // createCompletion creates a completion group, replacing a finished one if again is set. *made is the webhook secret
@@ -78,31 +76,31 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 	return found, isNew, err
 }
 
-func (s *service) GetCompletionGroup(ctx context.Context, req *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return completions.call(ctx, req.Msg.GetId(), s.sets.CompletionResult)
+func (s *service) GetCompletionGroup(ctx context.Context, req *pb.GetCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return completions.call(ctx, req.GetId(), s.sets.CompletionResult)
 }
 
-func (s *service) ListCompletionGroups(ctx context.Context, req *connect.Request[pb.ListCompletionGroupsRequest]) (*connect.Response[pb.ListCompletionGroupsResponse], error) {
-	match, err := among(req.Msg.GetStatuses())
+func (s *service) ListCompletionGroups(ctx context.Context, req *pb.ListCompletionGroupsRequest) (*pb.ListCompletionGroupsResponse, error) {
+	match, err := among(req.GetStatuses())
 	if err != nil {
 		return nil, err
 	}
-	needsAttention := req.Msg.GetNeedsAttention()
+	needsAttention := req.GetNeedsAttention()
 	if needsAttention {
 		ctx = actors.WithoutCalm(ctx)
 	}
 	keep := func(c actors.Completion) bool {
 		return match(string(c.State.Phase)) && (!needsAttention || c.RollbackWarning != nil || (c.Task == nil && c.Attention() != nil))
 	}
-	page, next, err := completions.orderedPage(ctx, s.pages, req.Msg, completionOrdering, s.sets.Completions, keep)
+	page, next, err := completions.orderedPage(ctx, s.pages, req, completionOrdering, s.sets.Completions, keep)
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ListCompletionGroupsResponse{CompletionGroups: page, NextPageToken: next}), nil
+	return &pb.ListCompletionGroupsResponse{CompletionGroups: page, NextPageToken: next}, nil
 }
 
-func (s *service) AddTransfers(ctx context.Context, req *connect.Request[pb.AddTransfersRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	ids := req.Msg.GetTransfers()
+func (s *service) AddTransfers(ctx context.Context, req *pb.AddTransfersRequest) (*pb.CompletionGroup, error) {
+	ids := req.GetTransfers()
 	if len(ids) == 0 || len(ids) > maxAdded {
 		return nil, errcode.FieldErrorf(errcode.Members, "transfers", "number of transfers must be between 1 and 10000")
 	}
@@ -111,28 +109,28 @@ func (s *service) AddTransfers(ctx context.Context, req *connect.Request[pb.AddT
 		e.Field = "transfers"
 		return nil, e
 	}
-	return completions.call(ctx, req.Msg.GetId(), func(ctx context.Context, id string) (actors.Completion, error) {
+	return completions.call(ctx, req.GetId(), func(ctx context.Context, id string) (actors.Completion, error) {
 		return s.sets.AddToCompletion(ctx, id, members)
 	})
 }
 
-func (s *service) EnableCompletionGroup(ctx context.Context, req *connect.Request[pb.EnableCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return completions.call(ctx, req.Msg.GetId(), s.sets.EnableCompletion)
+func (s *service) EnableCompletionGroup(ctx context.Context, req *pb.EnableCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return completions.call(ctx, req.GetId(), s.sets.EnableCompletion)
 }
 
-func (s *service) CancelCompletionGroup(ctx context.Context, req *connect.Request[pb.CancelCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return completions.call(ctx, req.Msg.GetId(), s.sets.CancelCompletion)
+func (s *service) CancelCompletionGroup(ctx context.Context, req *pb.CancelCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return completions.call(ctx, req.GetId(), s.sets.CancelCompletion)
 }
 
-func (s *service) RetryCompletionGroup(ctx context.Context, req *connect.Request[pb.RetryCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return completions.call(ctx, req.Msg.GetId(), s.sets.RetryCompletion)
+func (s *service) RetryCompletionGroup(ctx context.Context, req *pb.RetryCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return completions.call(ctx, req.GetId(), s.sets.RetryCompletion)
 }
 
-func (s *service) DeleteCompletionGroup(ctx context.Context, req *connect.Request[pb.DeleteCompletionGroupRequest]) (*connect.Response[pb.DeleteCompletionGroupResponse], error) {
-	err := completions.remove(ctx, req.Msg.GetId(), func(ctx context.Context, id string) error {
-		return s.sets.DeleteCompletion(ctx, id, req.Msg.GetForce())
+func (s *service) DeleteCompletionGroup(ctx context.Context, req *pb.DeleteCompletionGroupRequest) (*pb.DeleteCompletionGroupResponse, error) {
+	err := completions.remove(ctx, req.GetId(), func(ctx context.Context, id string) error {
+		return s.sets.DeleteCompletion(ctx, id, req.GetForce())
 	})
-	return connect.NewResponse(&pb.DeleteCompletionGroupResponse{}), err
+	return &pb.DeleteCompletionGroupResponse{}, err
 }
 
 // checkCompletionID validates a completion group ID. It applies the rules for new groups, which all existing groups

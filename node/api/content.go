@@ -55,8 +55,8 @@ func (s *service) describe(ctx context.Context, r *http.Request, id string) (c a
 
 // refuseContent responds with an error instead of content.
 func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *http.Request, id string, err error) {
-	var known *errcode.Error
-	if !errors.As(stopped(ctx, err), &known) {
+	known, ok := errors.AsType[*errcode.Error](stopped(ctx, err))
+	if !ok {
 		if ctx.Err() != nil {
 			return // the client disconnected
 		}

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/internal/caller"
@@ -32,23 +31,23 @@ const (
 	longestLink = 7 * 24 * time.Hour
 )
 
-func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkContentRequest]) (*connect.Response[pb.LinkContentResponse], error) {
-	ttl := req.Msg.GetTtl().AsDuration()
-	if req.Msg.Ttl == nil {
+func (s *service) LinkContent(ctx context.Context, req *pb.LinkContentRequest) (*pb.LinkContentResponse, error) {
+	ttl := req.GetTtl().AsDuration()
+	if req.Ttl == nil {
 		ttl = usualLink
 	}
 	if ttl < time.Second || ttl > longestLink {
 		return nil, &errcode.Error{Code: errcode.Duration, Field: "ttl", Message: "link lifetime must be between 1 second and 7 days"}
 	}
 	find := s.transferTarget
-	if req.Msg.GetUrl() != "" {
+	if req.GetUrl() != "" {
 		find = s.fileTarget
 	}
-	target, err := find(ctx, req.Msg)
+	target, err := find(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(s.signLink(ctx, target, ttl)), nil
+	return s.signLink(ctx, target, ttl), nil
 }
 
 // linkTarget is the resource that a content link points to.

@@ -57,7 +57,7 @@ func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]b
 	if err != nil {
 		return nil, cmp.Or(content.err, err)
 	}
-	return translate.JSONCodec("json").Marshal(translate.ToMessage(view))
+	return translate.EncodeJSON(translate.ToMessage(view))
 }
 
 // errBodyCut reports a truncated request body. It must not wrap io.ErrUnexpectedEOF, which callers of io.ReadFull treat

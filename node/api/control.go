@@ -5,8 +5,6 @@ import (
 	"context"
 	"unicode/utf8"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/caller"
 	"godwit/node/api/auth"
 	"godwit/node/api/translate"
@@ -19,39 +17,39 @@ import (
 // maxReason is the maximum length of a cancellation reason in bytes.
 const maxReason = 1024
 
-func (s *service) StartTransfer(ctx context.Context, req *connect.Request[pb.StartTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.command(ctx, req.Msg.GetId(), transfer.Start{}, "")
+func (s *service) StartTransfer(ctx context.Context, req *pb.StartTransferRequest) (*pb.Transfer, error) {
+	return s.command(ctx, req.GetId(), transfer.Start{}, "")
 }
 
-func (s *service) PauseTransfer(ctx context.Context, req *connect.Request[pb.PauseTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.command(ctx, req.Msg.GetId(), transfer.Pause{Unattended: req.Msg.GetUnattended()}, "")
+func (s *service) PauseTransfer(ctx context.Context, req *pb.PauseTransferRequest) (*pb.Transfer, error) {
+	return s.command(ctx, req.GetId(), transfer.Pause{Unattended: req.GetUnattended()}, "")
 }
 
-func (s *service) ResumeTransfer(ctx context.Context, req *connect.Request[pb.ResumeTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.command(ctx, req.Msg.GetId(), transfer.Resume{}, "")
+func (s *service) ResumeTransfer(ctx context.Context, req *pb.ResumeTransferRequest) (*pb.Transfer, error) {
+	return s.command(ctx, req.GetId(), transfer.Resume{}, "")
 }
 
-func (s *service) RetryTransfer(ctx context.Context, req *connect.Request[pb.RetryTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.command(ctx, req.Msg.GetId(), transfer.Retry{KeepOrder: req.Msg.GetKeepOrder()}, "")
+func (s *service) RetryTransfer(ctx context.Context, req *pb.RetryTransferRequest) (*pb.Transfer, error) {
+	return s.command(ctx, req.GetId(), transfer.Retry{KeepOrder: req.GetKeepOrder()}, "")
 }
 
-func (s *service) AcknowledgeTransfer(ctx context.Context, req *connect.Request[pb.AcknowledgeTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.command(ctx, req.Msg.GetId(), transfer.Acknowledge{}, "")
+func (s *service) AcknowledgeTransfer(ctx context.Context, req *pb.AcknowledgeTransferRequest) (*pb.Transfer, error) {
+	return s.command(ctx, req.GetId(), transfer.Acknowledge{}, "")
 }
 
-func (s *service) DeleteTransfer(ctx context.Context, req *connect.Request[pb.DeleteTransferRequest]) (*connect.Response[pb.DeleteTransferResponse], error) {
-	if _, err := s.command(ctx, req.Msg.GetId(), transfer.Purge{Named: true}, ""); err != nil {
+func (s *service) DeleteTransfer(ctx context.Context, req *pb.DeleteTransferRequest) (*pb.DeleteTransferResponse, error) {
+	if _, err := s.command(ctx, req.GetId(), transfer.Purge{Named: true}, ""); err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.DeleteTransferResponse{}), nil
+	return &pb.DeleteTransferResponse{}, nil
 }
 
-func (s *service) CancelTransfer(ctx context.Context, req *connect.Request[pb.CancelTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	ev, err := cancelFor(ctx, req.Msg.GetReason())
+func (s *service) CancelTransfer(ctx context.Context, req *pb.CancelTransferRequest) (*pb.Transfer, error) {
+	ev, err := cancelFor(ctx, req.GetReason())
 	if err != nil {
 		return nil, err
 	}
-	return s.command(ctx, req.Msg.GetId(), ev, "")
+	return s.command(ctx, req.GetId(), ev, "")
 }
 
 // cancelFor returns a Cancel event that records the caller and the given reason.
@@ -62,8 +60,8 @@ func cancelFor(ctx context.Context, reason string) (transfer.Event, error) {
 	return transfer.Cancel{By: cmp.Or(caller.Name(ctx), auth.Anonymous), ByUser: caller.User(ctx), Reason: reason}, nil
 }
 
-func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.UpdateTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	ev, e := translate.ToUpdate(req.Msg)
+func (s *service) UpdateTransfer(ctx context.Context, req *pb.UpdateTransferRequest) (*pb.Transfer, error) {
+	ev, e := translate.ToUpdate(req)
 	if e != nil {
 		return nil, e
 	}
@@ -71,15 +69,15 @@ func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.Up
 		ev.Group = new(caller.Qualify(ctx, *ev.Group))
 	}
 	if ev.Source != nil {
-		if err := s.checkNewURL(ctx, req.Msg.GetId(), *ev.Source); err != nil {
+		if err := s.checkNewURL(ctx, req.GetId(), *ev.Source); err != nil {
 			return nil, err
 		}
 	}
-	updated, err := s.command(ctx, req.Msg.GetId(), ev, req.Msg.GetEtag())
-	if err != nil || req.Msg.CompletionGroup == nil {
+	updated, err := s.command(ctx, req.GetId(), ev, req.GetEtag())
+	if err != nil || req.CompletionGroup == nil {
 		return updated, err
 	}
-	return s.join(ctx, req.Msg.GetId(), req.Msg.GetCompletionGroup())
+	return s.join(ctx, req.GetId(), req.GetCompletionGroup())
 }
 
 // checkNewURL rejects a replacement URL that is just the redacted form of the transfer's current URL; see
@@ -98,7 +96,7 @@ func (s *service) checkNewURL(ctx context.Context, id, url string) error {
 
 // join adds a transfer to a completion group. It runs after all other changes, because the group may reject the
 // transfer.
-func (s *service) join(ctx context.Context, id, group string) (*connect.Response[pb.Transfer], error) {
+func (s *service) join(ctx context.Context, id, group string) (*pb.Transfer, error) {
 	if e := request.CheckCompletionID(group, "completionGroup"); e != nil {
 		return nil, e
 	}

@@ -3,11 +3,10 @@ package api
 import (
 	"context"
 	"errors"
-	"net/http"
 	"strconv"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/actors"
@@ -22,23 +21,23 @@ import (
 	"godwit/transfer/task"
 )
 
-func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.CreateTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	w, e := s.wanted(ctx, req.Msg.GetTransfer(), req.Header())
+func (s *service) CreateTransfer(ctx context.Context, req *pb.CreateTransferRequest) (*pb.Transfer, error) {
+	w, e := s.wanted(ctx, req.GetTransfer())
 	if e != nil {
 		return nil, e
 	}
 	if e := s.chooseName(ctx, w); e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
-	start := req.Msg.Start == nil || req.Msg.GetStart()
-	view, err := s.create(ctx, w, start, req.Msg.GetReplace())
-	if errors.As(err, &e) {
+	start := req.Start == nil || req.GetStart()
+	view, err := s.create(ctx, w, start, req.GetReplace())
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		err = translate.WithField(e, "transfer.")
 	}
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(w.show(view)), nil
+	return w.show(view), nil
 }
 
 // create is like createOrFind, and also adds an existing transfer to its completion group.
@@ -120,7 +119,7 @@ const (
 )
 
 // firstSent returns when the first attempt of a call was sent.
-func firstSent(header http.Header) time.Time {
+func firstSent(header *connect.Header) time.Time {
 	age, err := strconv.ParseUint(header.Get(retryAgeHeader), 10, 32)
 	if err != nil {
 		return time.Now()
@@ -152,11 +151,12 @@ type wanted struct {
 }
 
 // wanted validates a requested transfer and fills in its defaults.
-func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header) (*wanted, *errcode.Error) {
+func (s *service) wanted(ctx context.Context, t *pb.Transfer) (*wanted, *errcode.Error) {
 	if e := s.resolveRemotes(ctx, t, "transfer."); e != nil {
 		return nil, e
 	}
 	s.setDefaultRetryFor(t)
+	header := requestHeader(ctx)
 	w := &wanted{firstSent: firstSent(header), autoName: t.GetAutoName(), deferJoin: t.GetDeferJoin()}
 	spec := &w.Spec
 	e := translate.ReadSpec(spec, t)

@@ -3,11 +3,9 @@ package api
 import (
 	"context"
 	"errors"
-	"net/http"
 	"slices"
 	"sync/atomic"
 
-	"connectrpc.com/connect"
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors"
@@ -31,17 +29,17 @@ const (
 	parallelNames = 16
 )
 
-func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.CreateTransfersRequest]) (*connect.Response[pb.CreateTransfersResponse], error) {
-	all, results, err := s.allWanted(ctx, req.Msg, req.Header())
+func (s *service) CreateTransfers(ctx context.Context, req *pb.CreateTransfersRequest) (*pb.CreateTransfersResponse, error) {
+	all, results, err := s.allWanted(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	if req.Msg.GetNewDestinations() {
+	if req.GetNewDestinations() {
 		if err := s.refuseKnown(ctx, all, results); err != nil {
 			return nil, err
 		}
 	}
-	start := req.Msg.Start == nil || req.Msg.GetStart()
+	start := req.Start == nil || req.GetStart()
 	ctx = auth.WithSharedLookups(ctx)
 	var group errgroup.Group
 	var next atomic.Int64
@@ -58,7 +56,7 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.CreateTransfersResponse{Results: results}), nil
+	return &pb.CreateTransfersResponse{Results: results}, nil
 }
 
 // createWorkers returns how many of the remaining transfers to create concurrently. Transfers that run sequentially
@@ -90,8 +88,8 @@ func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.Cre
 	if err == nil {
 		return &pb.CreateTransferResult{Transfer: w.show(view)}, nil
 	}
-	var e *errcode.Error
-	if !errors.As(err, &e) || needsOtherNode(e) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok || needsOtherNode(e) {
 		return nil, err
 	}
 	return refused(ctx, translate.WithField(e, "transfer.")), nil
@@ -99,7 +97,8 @@ func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.Cre
 
 // needsOtherNode reports whether an error is caused by this node rather than by the transfer.
 func needsOtherNode(e *errcode.Error) bool {
-	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || errors.As(e, new(diagnosis.Error))
+	_, impaired := errors.AsType[diagnosis.Error](e)
+	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || impaired
 }
 
 func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
@@ -107,13 +106,13 @@ func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
 }
 
 // allWanted validates and names all transfers. Each invalid transfer gets a result with its error.
-func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest, header http.Header) ([]*wanted, []*pb.CreateTransferResult, error) {
+func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest) ([]*wanted, []*pb.CreateTransferResult, error) {
 	asked := req.GetTransfers()
 	all := make([]*wanted, len(asked))
 	errs := make([]*errcode.Error, len(asked))
 	var unnamed []int
 	for i, t := range asked {
-		if all[i], errs[i] = s.wanted(ctx, t, header); errs[i] == nil && all[i].needsName() {
+		if all[i], errs[i] = s.wanted(ctx, t); errs[i] == nil && all[i].needsName() {
 			unnamed = append(unnamed, i)
 		}
 	}

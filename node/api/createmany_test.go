@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -20,11 +18,11 @@ func TestCreateTransfers(t *testing.T) {
 	create := func(newDestinations bool, all ...*pb.Transfer) (outcomes []string) {
 		t.Helper()
 		req := &pb.CreateTransfersRequest{Transfers: all, Start: new(false), NewDestinations: newDestinations}
-		answer, err := a.connect().CreateTransfers(t.Context(), connect.NewRequest(req))
+		answer, err := a.connect().CreateTransfers(t.Context(), req)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, r := range answer.Msg.GetResults() {
+		for _, r := range answer.GetResults() {
 			outcomes = append(outcomes, r.GetTransfer().GetId()+r.GetTransfer().GetStatus().String()+" "+r.GetError().GetCode()+r.GetError().GetField())
 		}
 		return outcomes
@@ -47,7 +45,7 @@ func TestCreateTransfers(t *testing.T) {
 	for i := range 1001 {
 		many = append(many, want("m"+strconv.Itoa(i), "file:///r/m"+strconv.Itoa(i)))
 	}
-	if _, err := a.connect().CreateTransfers(t.Context(), connect.NewRequest(&pb.CreateTransfersRequest{Transfers: many})); err == nil {
+	if _, err := a.connect().CreateTransfers(t.Context(), &pb.CreateTransfersRequest{Transfers: many}); err == nil {
 		t.Error("too many were taken")
 	}
 }

@@ -7,12 +7,11 @@ import (
 	"iter"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/filemove"
@@ -32,13 +31,13 @@ const (
 // Places returns a backend resolver that applies the caller's access rules.
 type Places func(ctx context.Context) *backend.Resolver
 
-func (s *service) ListEntries(ctx context.Context, req *connect.Request[pb.ListEntriesRequest], stream *connect.ServerStream[pb.ListEntriesResponse]) error {
+func (s *service) ListEntries(ctx context.Context, req *pb.ListEntriesRequest, stream godwitv1connect.PlaceServiceListEntriesServerStream) error {
 	out := shareStream(stream)
 	defer out.close()
 	announce := func(wait *pb.RetryWait) error { return out.send(&pb.ListEntriesResponse{Wait: wait}) }
 	ctx = out.watchDotFiles(ctx, &pb.ListEntriesResponse{HidesDotFiles: new(true)})
 	list := func(ctx context.Context, send func(*pb.Entry) error) error {
-		return s.listEntries(ctx, req.Msg, announce, send)
+		return s.listEntries(ctx, req, announce, send)
 	}
 	return inBatches(ctx, list, func(batch []*pb.Entry) error { return out.send(&pb.ListEntriesResponse{Entries: batch}) })
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"connectrpc.com/connect"
-
 	"godwit/actors"
 	"godwit/internal/caller"
 	"godwit/node/api/translate"
@@ -20,65 +18,65 @@ var _ godwitv1connect.GroupServiceHandler = (*service)(nil)
 
 var groups = ownedKind(checkGroupName, func(g actors.Group) string { return g.State.Spec.Name }, translate.ToGroup)
 
-func (s *service) CreateGroup(ctx context.Context, req *connect.Request[pb.CreateGroupRequest]) (*connect.Response[pb.Group], error) {
-	spec, e := translate.ToGroupSpec(req.Msg.GetGroup())
+func (s *service) CreateGroup(ctx context.Context, req *pb.CreateGroupRequest) (*pb.Group, error) {
+	spec, e := translate.ToGroupSpec(req.GetGroup())
 	if e != nil {
 		return nil, e
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
 	found, _, err := s.sets.CreateGroup(ctx, spec)
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		err = translate.GroupField(e)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(translate.ToGroup(found)), nil
+	return translate.ToGroup(found), nil
 }
 
-func (s *service) GetGroup(ctx context.Context, req *connect.Request[pb.GetGroupRequest]) (*connect.Response[pb.Group], error) {
-	return groups.call(ctx, req.Msg.GetName(), s.sets.Group)
+func (s *service) GetGroup(ctx context.Context, req *pb.GetGroupRequest) (*pb.Group, error) {
+	return groups.call(ctx, req.GetName(), s.sets.Group)
 }
 
-func (s *service) ListGroups(ctx context.Context, req *connect.Request[pb.ListGroupsRequest]) (*connect.Response[pb.ListGroupsResponse], error) {
-	page, next, err := groups.orderedPage(ctx, s.pages, req.Msg, groupOrdering, s.sets.Groups, func(actors.Group) bool { return true })
+func (s *service) ListGroups(ctx context.Context, req *pb.ListGroupsRequest) (*pb.ListGroupsResponse, error) {
+	page, next, err := groups.orderedPage(ctx, s.pages, req, groupOrdering, s.sets.Groups, func(actors.Group) bool { return true })
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ListGroupsResponse{Groups: page, NextPageToken: next}), nil
+	return &pb.ListGroupsResponse{Groups: page, NextPageToken: next}, nil
 }
 
-func (s *service) UpdateGroup(ctx context.Context, req *connect.Request[pb.UpdateGroupRequest]) (*connect.Response[pb.Group], error) {
-	change, e := translate.ToGroupChange(req.Msg)
+func (s *service) UpdateGroup(ctx context.Context, req *pb.UpdateGroupRequest) (*pb.Group, error) {
+	change, e := translate.ToGroupChange(req)
 	if e != nil {
 		return nil, e
 	}
-	return s.changeGroup(ctx, req.Msg.GetName(), change, req.Msg.GetEtag())
+	return s.changeGroup(ctx, req.GetName(), change, req.GetEtag())
 }
 
-func (s *service) PauseGroup(ctx context.Context, req *connect.Request[pb.PauseGroupRequest]) (*connect.Response[pb.Group], error) {
-	return s.changeGroup(ctx, req.Msg.GetName(), group.Change{Paused: new(true)}, "")
+func (s *service) PauseGroup(ctx context.Context, req *pb.PauseGroupRequest) (*pb.Group, error) {
+	return s.changeGroup(ctx, req.GetName(), group.Change{Paused: new(true)}, "")
 }
 
-func (s *service) ResumeGroup(ctx context.Context, req *connect.Request[pb.ResumeGroupRequest]) (*connect.Response[pb.Group], error) {
-	return s.changeGroup(ctx, req.Msg.GetName(), group.Change{Paused: new(false)}, "")
+func (s *service) ResumeGroup(ctx context.Context, req *pb.ResumeGroupRequest) (*pb.Group, error) {
+	return s.changeGroup(ctx, req.GetName(), group.Change{Paused: new(false)}, "")
 }
 
-func (s *service) MoveTransfer(ctx context.Context, req *connect.Request[pb.MoveTransferRequest]) (*connect.Response[pb.Group], error) {
-	move, e := translate.ToMove(req.Msg)
+func (s *service) MoveTransfer(ctx context.Context, req *pb.MoveTransferRequest) (*pb.Group, error) {
+	move, e := translate.ToMove(req)
 	if e != nil {
 		return nil, e
 	}
 	move.ID = caller.Qualify(ctx, move.ID)
 	move.Other = caller.Qualify(ctx, move.Other)
-	return s.changeGroup(ctx, req.Msg.GetName(), group.Change{Move: &move}, "")
+	return s.changeGroup(ctx, req.GetName(), group.Change{Move: &move}, "")
 }
 
-func (s *service) DeleteGroup(ctx context.Context, req *connect.Request[pb.DeleteGroupRequest]) (*connect.Response[pb.DeleteGroupResponse], error) {
-	return connect.NewResponse(&pb.DeleteGroupResponse{}), groups.remove(ctx, req.Msg.GetName(), s.sets.DeleteGroup)
+func (s *service) DeleteGroup(ctx context.Context, req *pb.DeleteGroupRequest) (*pb.DeleteGroupResponse, error) {
+	return &pb.DeleteGroupResponse{}, groups.remove(ctx, req.GetName(), s.sets.DeleteGroup)
 }
 
-func (s *service) changeGroup(ctx context.Context, name string, change group.Change, etag string) (*connect.Response[pb.Group], error) {
+func (s *service) changeGroup(ctx context.Context, name string, change group.Change, etag string) (*pb.Group, error) {
 	return groups.call(ctx, name, func(ctx context.Context, name string) (actors.Group, error) {
 		return s.sets.ChangeGroup(ctx, name, change, etag)
 	})

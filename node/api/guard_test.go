@@ -5,7 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"godwit/node/api/auth"
 	"godwit/node/api/ui"
@@ -114,7 +115,7 @@ func TestTokens(t *testing.T) {
 
 func TestTokenFailuresInGRPC(t *testing.T) {
 	a := startAPI(t, withTokens(t))
-	_, err := a.connect(connect.WithGRPC()).ListTransfers(t.Context(), connect.NewRequest(&pb.ListTransfersRequest{}))
+	_, err := a.connect(connecthttp.WithGRPC()).ListTransfers(t.Context(), &pb.ListTransfersRequest{})
 	if connect.CodeOf(err) != connect.CodeUnauthenticated {
 		t.Fatalf("ListTransfers over gRPC without a token: %v, want unauthenticated", err)
 	}

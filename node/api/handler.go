@@ -7,14 +7,15 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
-	"connectrpc.com/grpchealth"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
+	"connectrpc.com/grpcreflect/v2"
 
 	"godwit/node/api/apigate"
 	"godwit/node/api/audit"
 	"godwit/node/api/auth"
 	"godwit/node/api/openapi"
-	"godwit/node/api/reflection"
 	"godwit/node/api/rest"
 	"godwit/node/api/translate"
 	"godwit/node/api/ui"
@@ -134,13 +135,13 @@ func New(cfg Config) http.Handler {
 	}
 	guard := apigate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	closed, services := routes(cfg, svc, guard)
-	guarded := apigate.RequireCertificate(cfg.Certificates, guard.Authenticate(closed))
+	guarded := apigate.RequireCertificate(cfg.Certificates, guard.Authenticate(apigate.AnnounceRevision(closed)))
 	content := http.HandlerFunc(svc.serveContent)
 
 	open := http.NewServeMux()
 	open.HandleFunc("GET /livez", serveLive)
 	open.Handle("GET /readyz", readiness(cfg.Ready))
-	open.Handle("/"+grpchealth.HealthV1ServiceName+"/", onDemand(grpcHealth{cfg.Ready, services}.handler))
+	open.Handle("/"+healthService+"/", onDemand(grpcHealth{cfg.Ready, services}.handler))
 	open.Handle("GET "+ContentPath, apigate.RequireCertificate(cfg.Certificates, apigate.WhenStarted(cfg.Started, svc.signed(guard, content))))
 	file := svc.onlySigned(guard, http.HandlerFunc(svc.serveFile))
 	open.Handle("GET "+filePath, apigate.RequireCertificate(cfg.Certificates, apigate.WhenStarted(cfg.Started, file)))
@@ -161,61 +162,57 @@ const minCompressed = 1 << 10
 // routes returns the handler for authenticated requests and the names of the services it provides. Every route is
 // authorized by guard.
 func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []string) {
-	options := connect.WithHandlerOptions(
-		connect.WithCodec(translate.JSONCodec("json")),
-		connect.WithCodec(translate.JSONCodec("json; charset=utf-8")),
-		connect.WithReadMaxBytes(apigate.MaxRequest),
-		connect.WithCompressMinBytes(minCompressed),
-		connect.WithInterceptors(interceptor{svc, cfg.Called, cfg.StoreError}, apigate.Interceptor{}),
-		connect.WithRecover(svc.recovered),
-	)
 	budget := apigate.NewBudget(cfg.TempDir)
 	closed := http.NewServeMux()
 	serve := func(path string, make func() http.Handler) {
 		closed.Handle(path, apigate.WhenStarted(cfg.Started, onDemand(make)))
 	}
 	var services []string
-	service := func(name string, make func() (string, http.Handler)) {
+	service := func(name string, register func(*connect.Server)) {
 		services = append(services, name)
 		serve("/"+name+"/", func() http.Handler {
-			_, rpc := make()
+			server := connect.NewServer(interceptor{svc, cfg.Called, cfg.StoreError}.wrap, apigate.Intercept)
+			register(server)
+			rpc := mount(server,
+				connecthttp.WithCodecs(connectproto.NewBinaryCodec(), translate.JSONCodec{}),
+				connecthttp.WithReadMaxBytes(apigate.MaxRequest),
+				connecthttp.WithCompressMinBytes(minCompressed),
+			)
 			return apigate.CheckRequest(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				guard.Authorize(apigate.RouteOf(r.URL.Path), budget.ReadBody(rpc)).ServeHTTP(w, r)
 			}))
 		})
 	}
-	service(godwitv1connect.TransferServiceName, func() (string, http.Handler) { return godwitv1connect.NewTransferServiceHandler(svc, options) })
-	service(godwitv1connect.ClusterServiceName, func() (string, http.Handler) { return godwitv1connect.NewClusterServiceHandler(svc, options) })
-	service(godwitv1connect.CompletionServiceName, func() (string, http.Handler) { return godwitv1connect.NewCompletionServiceHandler(svc, options) })
-	service(godwitv1connect.GroupServiceName, func() (string, http.Handler) { return godwitv1connect.NewGroupServiceHandler(svc, options) })
-	service(godwitv1connect.TaskServiceName, func() (string, http.Handler) { return godwitv1connect.NewTaskServiceHandler(svc, options) })
-	service(godwitv1connect.PlaceServiceName, func() (string, http.Handler) { return godwitv1connect.NewPlaceServiceHandler(svc, options) })
+	service(godwitv1connect.TransferServiceName, func(s *connect.Server) { godwitv1connect.RegisterTransferServiceHandler(s, svc) })
+	service(godwitv1connect.ClusterServiceName, func(s *connect.Server) { godwitv1connect.RegisterClusterServiceHandler(s, svc) })
+	service(godwitv1connect.CompletionServiceName, func(s *connect.Server) { godwitv1connect.RegisterCompletionServiceHandler(s, svc) })
+	service(godwitv1connect.GroupServiceName, func(s *connect.Server) { godwitv1connect.RegisterGroupServiceHandler(s, svc) })
+	service(godwitv1connect.TaskServiceName, func(s *connect.Server) { godwitv1connect.RegisterTaskServiceHandler(s, svc) })
+	service(godwitv1connect.PlaceServiceName, func(s *connect.Server) { godwitv1connect.RegisterPlaceServiceHandler(s, svc) })
 	if cfg.Remotes != nil {
-		service(godwitv1connect.RemoteServiceName, func() (string, http.Handler) { return godwitv1connect.NewRemoteServiceHandler(svc, options) })
+		service(godwitv1connect.RemoteServiceName, func(s *connect.Server) { godwitv1connect.RegisterRemoteServiceHandler(s, svc) })
 	}
 	if cfg.Syncs != nil {
-		service(godwitv1connect.SyncServiceName, func() (string, http.Handler) {
-			return godwitv1connect.NewSyncServiceHandler(syncService{svc, cfg.Syncs}, options)
+		service(godwitv1connect.SyncServiceName, func(s *connect.Server) {
+			godwitv1connect.RegisterSyncServiceHandler(s, syncService{svc, cfg.Syncs})
 		})
 	}
 	if cfg.Warm != nil {
-		service(godwitv1connect.WarmServiceName, func() (string, http.Handler) {
-			return godwitv1connect.NewWarmServiceHandler(warmService{svc, cfg.Warm}, options)
+		service(godwitv1connect.WarmServiceName, func(s *connect.Server) {
+			godwitv1connect.RegisterWarmServiceHandler(s, warmService{svc, cfg.Warm})
 		})
 	}
 	if cfg.Teams != nil {
-		service(godwitv1connect.TeamServiceName, func() (string, http.Handler) {
-			return godwitv1connect.NewTeamServiceHandler(teamService{cfg.Teams, cfg.Roots, cfg.Tokens != nil, cfg.ClusterID}, options)
+		service(godwitv1connect.TeamServiceName, func(s *connect.Server) {
+			godwitv1connect.RegisterTeamServiceHandler(s, teamService{cfg.Teams, cfg.Roots, cfg.Tokens != nil, cfg.ClusterID})
 		})
 	}
 	serve("PUT "+ContentPath, func() http.Handler {
 		return guard.Authorize(apigate.PutContent, http.HandlerFunc(svc.putContent))
 	})
 	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard, cfg.Syncs) })
-	for _, procedure := range reflection.Procedures {
-		serve(procedure, func() http.Handler {
-			return guard.Authorize(apigate.Description, reflection.Handler(procedure, services, cfg.Closing))
-		})
+	for _, name := range []string{grpcreflect.ReflectV1ServiceName, grpcreflect.ReflectV1AlphaServiceName} {
+		serve("/"+name+"/", func() http.Handler { return guard.Authorize(apigate.Description, reflection(services, cfg.Closing)) })
 	}
 	closed.HandleFunc("/", serveNothing)
 	closed.Handle("GET /openapi.yaml", guard.Authorize(apigate.Description, http.HandlerFunc(serveDescription)))
@@ -229,6 +226,13 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 		refuseServiceCalls(closed)
 	}
 	return closed, services
+}
+
+// mount returns an HTTP handler for the methods of server.
+func mount(server *connect.Server, options ...connecthttp.Option) http.Handler {
+	mux := http.NewServeMux()
+	connecthttp.Mount(mux, server, options...)
+	return mux
 }
 
 // refuseServiceCalls rejects the calls that an embedded node cannot serve. It opens no port, so content links would not

@@ -2,14 +2,15 @@ package api
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
-	"connectrpc.com/grpchealth"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+
+	healthv1 "godwit/protos/godwit/health/v1"
 )
 
 // AttachPath is an endpoint that sends response headers and then blocks until the node stops. Processes that share the
@@ -31,6 +32,9 @@ func readiness(ready func() error) http.Handler {
 	})
 }
 
+// healthService is the standard name of the service that package healthv1 describes.
+const healthService = "grpc.health.v1.Health"
+
 // Size and time limits for health check requests, which are unauthenticated.
 const (
 	maxHealthRequest = 1 << 10
@@ -45,8 +49,9 @@ type grpcHealth struct {
 }
 
 func (h grpcHealth) handler() http.Handler {
-	_, rpc := grpchealth.NewHandler(h, connect.WithReadMaxBytes(maxHealthRequest))
-	rpc = http.MaxBytesHandler(rpc, maxHealthRequest)
+	server := connect.NewServer()
+	server.Register(connect.Method{Spec: connect.Spec{Procedure: "/" + healthService + "/Check"}, Handler: h.check})
+	rpc := http.MaxBytesHandler(mount(server, connecthttp.WithReadMaxBytes(maxHealthRequest)), maxHealthRequest)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// The error is ignored, because only tests have connections without deadlines.
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(healthTimeout))
@@ -54,15 +59,19 @@ func (h grpcHealth) handler() http.Handler {
 	})
 }
 
-// Check implements [grpchealth.Checker].
-func (h grpcHealth) Check(_ context.Context, req *grpchealth.CheckRequest) (*grpchealth.CheckResponse, error) {
-	switch {
-	case req.Service != "" && !slices.Contains(h.services, req.Service):
-		return nil, connect.NewError(connect.CodeNotFound, errors.New("unknown service"))
-	case h.ready() != nil:
-		return &grpchealth.CheckResponse{Status: grpchealth.StatusNotServing}, nil
+func (h grpcHealth) check(_ context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req healthv1.HealthCheckRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
 	}
-	return &grpchealth.CheckResponse{Status: grpchealth.StatusServing}, nil
+	status := healthv1.HealthCheckResponse_SERVING_STATUS_SERVING
+	switch {
+	case req.GetService() != "" && !slices.Contains(h.services, req.GetService()):
+		return connect.NewError(connect.CodeNotFound, "unknown service")
+	case h.ready() != nil:
+		status = healthv1.HealthCheckResponse_SERVING_STATUS_NOT_SERVING
+	}
+	return stream.Send(&healthv1.HealthCheckResponse{Status: status})
 }
 
 // attachment keeps the response open until closing is closed or the client disconnects.

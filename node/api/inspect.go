@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors"
@@ -20,12 +19,12 @@ import (
 // maxInspected is the maximum number of content bytes in a response.
 const maxInspected = 32 << 20
 
-func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.InspectSourceRequest]) (*connect.Response[pb.InspectSourceResponse], error) {
-	read := req.Msg.GetReadBytes()
+func (s *service) InspectSource(ctx context.Context, req *pb.InspectSourceRequest) (*pb.InspectSourceResponse, error) {
+	read := req.GetReadBytes()
 	if read < 0 || read > maxInspected {
 		return nil, errcode.FieldErrorf(errcode.SizeInvalid, "readBytes", "number of bytes to read must be between 0 and 32 MiB")
 	}
-	asked := proto.CloneOf(req.Msg.GetTransfer())
+	asked := proto.CloneOf(req.GetTransfer())
 	if asked != nil {
 		// Only a real transfer needs an id and a destination, so placeholders suffice.
 		asked.Id = "inspected"
@@ -45,7 +44,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	if e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
-	found, err := s.engine.Inspect(ctx, spec.In(caller.Namespace(ctx)), content.Validator{ETag: req.Msg.GetEtag(), LastModified: req.Msg.GetLastModified()}, read)
+	found, err := s.engine.Inspect(ctx, spec.In(caller.Namespace(ctx)), content.Validator{ETag: req.GetEtag(), LastModified: req.GetLastModified()}, read)
 	if err != nil {
 		return nil, err
 	}
@@ -63,11 +62,11 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	if found.Size >= 0 {
 		out.Size = &found.Size
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
-func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindResultRequest]) (*connect.Response[pb.FindResultResponse], error) {
-	w, e := s.wanted(ctx, req.Msg.GetTransfer(), req.Header())
+func (s *service) FindResult(ctx context.Context, req *pb.FindResultRequest) (*pb.FindResultResponse, error) {
+	w, e := s.wanted(ctx, req.GetTransfer())
 	if e != nil {
 		return nil, e
 	}
@@ -76,10 +75,10 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 	}
 	var found actors.FoundResult
 	var err error
-	if req.Msg.GetDestinationOnly() {
+	if req.GetDestinationOnly() {
 		found, err = s.engine.FindIntact(ctx, w.Spec)
 	} else {
-		found, err = s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
+		found, err = s.engine.FindResult(ctx, w.Spec, req.GetAdopt())
 	}
 	// Without an ETag, the existing file was matched only by name, size and date, so it could have come from a
 	// different URL. Do not treat it as up to date if it did.
@@ -87,7 +86,7 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 	if lacksTag && w.autoName && s.engine.CheckName(ctx, w.Spec) != nil {
 		found.Current = nil
 	}
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		err = translate.WithField(e, "transfer.")
 	}
 	if err != nil {
@@ -97,5 +96,5 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 	if found.Current != nil {
 		out.Transfer = translate.ToMessage(found.Current)
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }

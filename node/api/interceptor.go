@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/http"
 	"path"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/internal/caller"
 	"godwit/internal/panics"
@@ -28,29 +27,35 @@ type interceptor struct {
 	storeError func() string
 }
 
-// WrapUnary implements [connect.Interceptor].
-func (i interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
-	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
+// wrap is a [connect.ServerInterceptor].
+func (i interceptor) wrap(next connect.ServerFunc) connect.ServerFunc {
+	next = i.recovering(next)
+	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		began := time.Now()
-		resp, err := next(ctx, req)
-		return resp, i.ended(ctx, req.Spec(), began, err)
+		if spec.StreamType != connect.StreamTypeUnary {
+			ctx, cancel := i.untilClosing(ctx)
+			defer cancel()
+			return i.ended(ctx, spec, began, keptAlive(ctx, spec, stream, next))
+		}
+		held := &heldResponse{ServerStream: stream}
+		if err := i.ended(ctx, spec, began, next(ctx, spec, held)); err != nil {
+			return err
+		}
+		return stream.Send(held.message)
 	}
 }
 
-// WrapStreamingHandler implements [connect.Interceptor].
-func (i interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
-		began := time.Now()
-		ctx, cancel := i.untilClosing(ctx)
-		defer cancel()
-		return i.ended(ctx, conn.Spec(), began, keptAlive(ctx, conn, next))
-	}
+// heldResponse keeps the response of a unary call instead of sending it. A call that took effect is thus audited and
+// counted as a success, even if its client is gone.
+type heldResponse struct {
+	connect.ServerStream
+	message any
 }
 
-// WrapStreamingClient implements [connect.Interceptor]. It does nothing, because the interceptor is only used by
-// servers.
-func (i interceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
-	return next
+// Send implements [connect.ServerStream].
+func (h *heldResponse) Send(message any) error {
+	h.message = message
+	return nil
 }
 
 func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Time, err error) error {
@@ -76,8 +81,8 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	}
 	event := audit.From(ctx)
 	event.Fail(err)
-	var known *errcode.Error
-	if !errors.As(err, &known) {
+	known, isKnown := errors.AsType[*errcode.Error](err)
+	if !isKnown {
 		if broken, ok := errors.AsType[*connect.Error](err); ok {
 			return broken // the client is gone
 		}
@@ -86,7 +91,7 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 			event.Fail(&errcode.Error{Code: errcode.Internal})
 		}
 	}
-	if known != nil {
+	if isKnown {
 		err = namespace.PlainError(caller.Namespace(ctx), known)
 	}
 	out, status := apigate.Failure(err)
@@ -104,8 +109,15 @@ func (s *service) ownedByService(err error) error {
 	return errcode.Errorf(errcode.NeedsServer, "job is managed by the service running on this data folder")
 }
 
-// recovered returns the error for a handler that panicked.
-func (s *service) recovered(_ context.Context, spec connect.Spec, _ http.Header, reason any) error {
-	panics.Recovered(reason).Log(s.log, "API call panicked", slog.String("procedure", spec.Procedure))
-	return errcode.Errorf(errcode.Internal, "internal error; see the node's log")
+// recovering turns a panic of next into an internal error.
+func (s *service) recovering(next connect.ServerFunc) connect.ServerFunc {
+	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) (err error) {
+		defer func() {
+			if reason := recover(); reason != nil {
+				panics.Recovered(reason).Log(s.log, "API call panicked", slog.String("procedure", spec.Procedure))
+				err = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
+			}
+		}()
+		return next(ctx, spec, stream)
+	}
 }

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/panics"
@@ -28,33 +28,34 @@ var fillers = map[string]proto.Message{
 }
 
 // keptAlive serves a stream so that proxies neither buffer its messages nor close it while it is idle.
-func keptAlive(ctx context.Context, conn connect.StreamingHandlerConn, next connect.StreamingHandlerFunc) (err error) {
-	conn.ResponseHeader().Set(rest.BufferingHeader, "no")
-	filler, fills := fillers[conn.Spec().Procedure]
+func keptAlive(ctx context.Context, spec connect.Spec, stream connect.ServerStream, next connect.ServerFunc) (err error) {
+	call, _ := connect.CallInfoForServerContext(ctx)
+	call.ResponseHeader().Set(rest.BufferingHeader, "no")
+	filler, fills := fillers[spec.Procedure]
 	if !fills {
-		return next(ctx, conn)
+		return next(ctx, spec, stream)
 	}
-	filled := &filledConn{StreamingHandlerConn: conn, busy: make(chan struct{}, 1), filler: filler}
+	filled := &filledStream{ServerStream: stream, busy: make(chan struct{}, 1), filler: filler}
 	filling, stop := context.WithCancel(ctx)
 	ended := panics.Start(ctx, func() error { return filled.fill(filling) })
 	defer func() {
 		stop()
 		err = cmp.Or(err, <-ended)
 	}()
-	return next(ctx, filled)
+	return next(ctx, spec, filled)
 }
 
-// filledConn is a stream that sends keep-alive messages while it is idle.
-type filledConn struct {
-	connect.StreamingHandlerConn
+// filledStream is a stream that sends keep-alive messages while it is idle.
+type filledStream struct {
+	connect.ServerStream
 	// busy is a mutex that guards the stream and the fields below.
 	busy   chan struct{}
 	filler proto.Message
 	quiet  bool
 }
 
-// Send implements [connect.StreamingHandlerConn].
-func (c *filledConn) Send(message any) error {
+// Send implements [connect.ServerStream].
+func (c *filledStream) Send(message any) error {
 	c.busy <- struct{}{}
 	defer func() { <-c.busy }()
 	c.quiet = false
@@ -68,11 +69,11 @@ func (c *filledConn) Send(message any) error {
 			c.filler = &pb.ComparePlacesResponse{Counts: proto.CloneOf(m.GetCounts())}
 		}
 	}
-	return c.StreamingHandlerConn.Send(message)
+	return c.ServerStream.Send(message)
 }
 
 // fill sends a keep-alive message after each idle interval, until ctx is done or a send fails.
-func (c *filledConn) fill(ctx context.Context) (err error) {
+func (c *filledStream) fill(ctx context.Context) (err error) {
 	ticker := time.NewTicker(rest.KeepAliveInterval)
 	defer ticker.Stop()
 	for err == nil {
@@ -83,7 +84,7 @@ func (c *filledConn) fill(ctx context.Context) (err error) {
 		}
 		c.busy <- struct{}{}
 		if c.quiet && c.filler != nil {
-			err = c.StreamingHandlerConn.Send(c.filler)
+			err = c.ServerStream.Send(c.filler)
 		}
 		c.quiet = true
 		<-c.busy

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"connectrpc.com/connect"
-
 	"godwit/actors"
 	"godwit/internal/caller"
 	"godwit/node/api/apigate"
@@ -24,8 +22,8 @@ const (
 	maxPage     = 1000
 )
 
-func (s *service) ListTransfers(ctx context.Context, req *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
-	query, err := s.query(ctx, req.Msg)
+func (s *service) ListTransfers(ctx context.Context, req *pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
+	query, err := s.query(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -44,9 +42,9 @@ func (s *service) ListTransfers(ctx context.Context, req *connect.Request[pb.Lis
 		out.AllNamespaces = new(true)
 	}
 	if page.Next != nil {
-		out.NextPageToken = s.pages.in(ctx).encode(*page.Next, req.Msg)
+		out.NextPageToken = s.pages.in(ctx).encode(*page.Next, req)
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
 // query validates a list request and converts it to a query.

@@ -5,8 +5,6 @@ import (
 	"context"
 	"strings"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/caller"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/filemove"
@@ -16,26 +14,26 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func (s syncService) NameSync(ctx context.Context, req *connect.Request[pb.NameSyncRequest]) (*connect.Response[pb.NameSyncResponse], error) {
-	if e := cmp.Or(syncs.CheckCommand(req.Msg.GetCommand()), s.resolveSync(ctx, req.Msg.GetSync())); e != nil {
+func (s syncService) NameSync(ctx context.Context, req *pb.NameSyncRequest) (*pb.NameSyncResponse, error) {
+	if e := cmp.Or(syncs.CheckCommand(req.GetCommand()), s.resolveSync(ctx, req.GetSync())); e != nil {
 		return nil, e
 	}
 	noSecret := func(string) string { return "" }
-	spec, _, e := s.names.ToSyncSpec(req.Msg.GetSync(), s.places(ctx), noSecret)
+	spec, _, e := s.names.ToSyncSpec(req.GetSync(), s.places(ctx), noSecret)
 	if e != nil {
 		return nil, e
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
-	name, err := s.syncs.Name(ctx, &spec, req.Msg.GetCommand())
+	name, err := s.syncs.Name(ctx, &spec, req.GetCommand())
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.NameSyncResponse{Name: name}), nil
+	return &pb.NameSyncResponse{Name: name}, nil
 }
 
-func (s *service) CompareNames(ctx context.Context, req *connect.Request[pb.CompareNamesRequest]) (*connect.Response[pb.CompareNamesResponse], error) {
-	at, placeErr := s.locate(ctx, req.Msg.GetFolder(), true, "folder")
-	if e := cmp.Or(placeErr, checkFileName(req.Msg.GetName(), "name"), checkFileName(req.Msg.GetOther(), "other")); e != nil {
+func (s *service) CompareNames(ctx context.Context, req *pb.CompareNamesRequest) (*pb.CompareNamesResponse, error) {
+	at, placeErr := s.locate(ctx, req.GetFolder(), true, "folder")
+	if e := cmp.Or(placeErr, checkFileName(req.GetName(), "name"), checkFileName(req.GetOther(), "other")); e != nil {
 		return nil, e
 	}
 	if !filter.MayFold(at.Scheme()) {
@@ -46,11 +44,11 @@ func (s *service) CompareNames(ctx context.Context, req *connect.Request[pb.Comp
 	if err != nil {
 		return nil, err
 	}
-	same, err := filemove.SameName(ctx, filemove.File{Backend: b, At: at}, req.Msg.GetName(), req.Msg.GetOther())
+	same, err := filemove.SameName(ctx, filemove.File{Backend: b, At: at}, req.GetName(), req.GetOther())
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.CompareNamesResponse{Same: same}), nil
+	return &pb.CompareNamesResponse{Same: same}, nil
 }
 
 func checkFileName(name, field string) *errcode.Error {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/internal/lazyregexp"
 	"godwit/transfer/errcode"

@@ -5,10 +5,9 @@ import (
 	"errors"
 	"io"
 
-	"connectrpc.com/connect"
-
 	"godwit/actors"
 	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
 )
 
@@ -17,16 +16,16 @@ import (
 const readChunk = 256 << 10
 
 // ReadTransfer streams the result from an offset, even while the result is still being written.
-func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.ReadTransferRequest], stream *connect.ServerStream[pb.ReadTransferResponse]) error {
-	id, e := transferID(ctx, req.Msg.GetId())
+func (s *service) ReadTransfer(ctx context.Context, req *pb.ReadTransferRequest, stream godwitv1connect.TransferServiceReadTransferServerStream) error {
+	id, e := transferID(ctx, req.GetId())
 	if e != nil {
 		return e
 	}
-	if req.Msg.GetOffset() < 0 {
+	if req.GetOffset() < 0 {
 		return errcode.FieldErrorf(errcode.SizeInvalid, "offset", "offset must not be negative")
 	}
 	body, err := s.engine.Read(ctx, id, actors.ReadOptions{
-		Offset:        req.Msg.GetOffset(),
+		Offset:        req.GetOffset(),
 		PausedTimeout: actors.NoTimeout,
 	})
 	if err != nil {

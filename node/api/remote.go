@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"connectrpc.com/connect"
-
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -31,39 +29,39 @@ var _ godwitv1connect.RemoteServiceHandler = (*service)(nil)
 
 var remoteKind = kind[remote.Remote, pb.Remote]{place.CheckRemoteName, func(r remote.Remote) string { return r.Name }, translate.FromRemote}
 
-func (s *service) CreateRemote(ctx context.Context, req *connect.Request[pb.CreateRemoteRequest]) (*connect.Response[pb.Remote], error) {
-	wanted, e := translate.ToRemote(req.Msg.GetRemote())
+func (s *service) CreateRemote(ctx context.Context, req *pb.CreateRemoteRequest) (*pb.Remote, error) {
+	wanted, e := translate.ToRemote(req.GetRemote())
 	if e != nil {
 		return nil, e
 	}
 	return remoteKind.call(ctx, wanted.Name, func(ctx context.Context, _ string) (remote.Remote, error) { return s.remotes.Create(ctx, wanted) })
 }
 
-func (s *service) GetRemote(ctx context.Context, req *connect.Request[pb.GetRemoteRequest]) (*connect.Response[pb.Remote], error) {
-	return remoteKind.call(ctx, req.Msg.GetName(), s.remotes.Get)
+func (s *service) GetRemote(ctx context.Context, req *pb.GetRemoteRequest) (*pb.Remote, error) {
+	return remoteKind.call(ctx, req.GetName(), s.remotes.Get)
 }
 
-func (s *service) ListRemotes(ctx context.Context, req *connect.Request[pb.ListRemotesRequest]) (*connect.Response[pb.ListRemotesResponse], error) {
-	page, next, err := remoteKind.page(ctx, s.pages, req.Msg, s.remotes.List, func(remote.Remote) bool { return true })
+func (s *service) ListRemotes(ctx context.Context, req *pb.ListRemotesRequest) (*pb.ListRemotesResponse, error) {
+	page, next, err := remoteKind.page(ctx, s.pages, req, s.remotes.List, func(remote.Remote) bool { return true })
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ListRemotesResponse{Remotes: page, NextPageToken: next}), nil
+	return &pb.ListRemotesResponse{Remotes: page, NextPageToken: next}, nil
 }
 
-func (s *service) UpdateRemote(ctx context.Context, req *connect.Request[pb.UpdateRemoteRequest]) (*connect.Response[pb.Remote], error) {
-	set, e := translate.ToRemoteChange(req.Msg)
+func (s *service) UpdateRemote(ctx context.Context, req *pb.UpdateRemoteRequest) (*pb.Remote, error) {
+	set, e := translate.ToRemoteChange(req)
 	if e != nil {
 		return nil, e
 	}
-	return remoteKind.call(ctx, req.Msg.GetRemote().GetName(), func(ctx context.Context, name string) (remote.Remote, error) {
-		return s.remotes.Update(ctx, name, set, slices.Contains(req.Msg.GetUpdateMask().GetPaths(), "secret"))
+	return remoteKind.call(ctx, req.GetRemote().GetName(), func(ctx context.Context, name string) (remote.Remote, error) {
+		return s.remotes.Update(ctx, name, set, slices.Contains(req.GetUpdateMask().GetPaths(), "secret"))
 	})
 }
 
-func (s *service) DeleteRemote(ctx context.Context, req *connect.Request[pb.DeleteRemoteRequest]) (*connect.Response[pb.DeleteRemoteResponse], error) {
-	return connect.NewResponse(&pb.DeleteRemoteResponse{}), remoteKind.remove(ctx, req.Msg.GetName(), func(ctx context.Context, name string) error {
-		return s.remotes.Delete(ctx, name, req.Msg.GetForce())
+func (s *service) DeleteRemote(ctx context.Context, req *pb.DeleteRemoteRequest) (*pb.DeleteRemoteResponse, error) {
+	return &pb.DeleteRemoteResponse{}, remoteKind.remove(ctx, req.GetName(), func(ctx context.Context, name string) error {
+		return s.remotes.Delete(ctx, name, req.GetForce())
 	})
 }
 

@@ -5,11 +5,10 @@ import (
 	"context"
 	"strconv"
 
-	"connectrpc.com/connect"
-
 	"godwit/node/api/audit"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend"
 	"godwit/syncs/remove"
 	"godwit/transfer/errcode"
@@ -19,23 +18,23 @@ import (
 // maxRemovals is the maximum number of entries in one RemoveEntries call.
 const maxRemovals = 1000
 
-func (s *service) PlanRemoval(ctx context.Context, req *connect.Request[pb.PlanRemovalRequest], stream *connect.ServerStream[pb.PlanRemovalResponse]) error {
+func (s *service) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest, stream godwitv1connect.PlaceServicePlanRemovalServerStream) error {
 	out := shareStream(stream)
 	defer out.close()
 	announce := func(wait *pb.RetryWait) error { return out.send(&pb.PlanRemovalResponse{Wait: wait}) }
 	ctx = out.watchDotFiles(ctx, &pb.PlanRemovalResponse{HidesDotFiles: new(true)})
-	busy, retriesErr := retryPolicy(req.Msg, announce)
-	at, placeErr := s.locate(ctx, req.Msg.GetPlace(), true, "place")
-	spec, specErr := translate.ToSelection(req.Msg.GetFilter(), req.Msg.GetConnections())
-	wildcard, wildcardErr := translate.ToSelection(req.Msg.GetWildcard(), 0)
+	busy, retriesErr := retryPolicy(req, announce)
+	at, placeErr := s.locate(ctx, req.GetPlace(), true, "place")
+	spec, specErr := translate.ToSelection(req.GetFilter(), req.GetConnections())
+	wildcard, wildcardErr := translate.ToSelection(req.GetWildcard(), 0)
 	if e := cmp.Or(placeErr, specErr, wildcardErr, retriesErr); e != nil {
 		return e
 	}
 	if f := wildcard.Filter; f.MinSize != 0 || f.MaxSize != 0 || f.MinAge != 0 || f.MaxAge != 0 {
 		return errcode.Invalid(errcode.Filter, "wildcard", "size and age limits must be set in filter")
 	}
-	spec.SortFirst = req.Msg.GetSortFirst()
-	selection := remove.Selection{At: at, Spec: spec, Wildcard: wildcard.Filter, Recursive: req.Msg.GetRecursive(), Busy: busy}
+	spec.SortFirst = req.GetSortFirst()
+	selection := remove.Selection{At: at, Spec: spec, Wildcard: wildcard.Filter, Recursive: req.GetRecursive(), Busy: busy}
 	plan := func(ctx context.Context, send func(*pb.Entry) error) error {
 		return selection.Plan(ctx, s.places(ctx), func(info backend.Info, failure error) error {
 			return send(translate.PlannedEntry(info, failure))
@@ -44,13 +43,13 @@ func (s *service) PlanRemoval(ctx context.Context, req *connect.Request[pb.PlanR
 	return inBatches(ctx, plan, func(batch []*pb.Entry) error { return out.send(&pb.PlanRemovalResponse{Entries: batch}) })
 }
 
-func (s *service) RemoveEntries(ctx context.Context, req *connect.Request[pb.RemoveEntriesRequest]) (*connect.Response[pb.RemoveEntriesResponse], error) {
-	at, placeErr := s.locate(ctx, req.Msg.GetPlace(), true, "place")
-	spec, specErr := translate.ToSelection(nil, req.Msg.GetConnections())
+func (s *service) RemoveEntries(ctx context.Context, req *pb.RemoveEntriesRequest) (*pb.RemoveEntriesResponse, error) {
+	at, placeErr := s.locate(ctx, req.GetPlace(), true, "place")
+	spec, specErr := translate.ToSelection(nil, req.GetConnections())
 	if e := cmp.Or(placeErr, specErr); e != nil {
 		return nil, e
 	}
-	entries := req.Msg.GetEntries()
+	entries := req.GetEntries()
 	if len(entries) > maxRemovals {
 		return nil, errcode.Invalid(errcode.Field, "entries", "cannot remove more than %d entries per request", maxRemovals)
 	}
@@ -78,5 +77,5 @@ func (s *service) RemoveEntries(ctx context.Context, req *connect.Request[pb.Rem
 	if err != nil && removed == 0 { // otherwise the response must list what was removed
 		return nil, err
 	}
-	return connect.NewResponse(&pb.RemoveEntriesResponse{Entries: entries}), nil
+	return &pb.RemoveEntriesResponse{Entries: entries}, nil
 }

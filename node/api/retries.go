@@ -5,7 +5,6 @@ import (
 	"io"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/internal/retry"
@@ -43,11 +42,14 @@ func retryPolicy(req retriedRequest, announce func(*pb.RetryWait) error) (retry.
 // sharedStream is a stream with several writing goroutines, some of which may outlive the call.
 type sharedStream[Response any] struct {
 	// idle acts as a lock: a goroutine receives the stream from it before writing and sends it back afterwards.
-	idle chan *connect.ServerStream[Response]
+	idle chan sender[Response]
 }
 
-func shareStream[Response any](stream *connect.ServerStream[Response]) sharedStream[Response] {
-	s := sharedStream[Response]{idle: make(chan *connect.ServerStream[Response], 1)}
+// sender is the generated stream of a method that sends messages of type Response.
+type sender[Response any] interface{ Send(*Response) error }
+
+func shareStream[Response any](stream sender[Response]) sharedStream[Response] {
+	s := sharedStream[Response]{idle: make(chan sender[Response], 1)}
 	s.idle <- stream
 	return s
 }

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/actors/record"
 	"godwit/node/api/apigate"
@@ -46,24 +46,32 @@ type service struct {
 
 var _ godwitv1connect.TransferServiceHandler = (*service)(nil)
 
+// requestHeader returns the header of the call that ctx belongs to. Outside a call it is nil, which reads as empty.
+func requestHeader(ctx context.Context) *connect.Header {
+	if call, ok := connect.CallInfoForServerContext(ctx); ok {
+		return call.RequestHeader()
+	}
+	return nil
+}
+
 // answer converts the result of an engine call to the result of an API call.
-func answer(view *record.View, err error) (*connect.Response[pb.Transfer], error) {
+func answer(view *record.View, err error) (*pb.Transfer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(translate.ToMessage(view)), nil
+	return translate.ToMessage(view), nil
 }
 
-func (s *service) GetTransfer(ctx context.Context, req *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	id, e := transferID(ctx, req.Msg.GetId())
+func (s *service) GetTransfer(ctx context.Context, req *pb.GetTransferRequest) (*pb.Transfer, error) {
+	id, e := transferID(ctx, req.GetId())
 	if e != nil {
 		return nil, e
 	}
 	return answer(s.engine.Get(ctx, id))
 }
 
-func (s *service) ExplainTransfer(ctx context.Context, req *connect.Request[pb.ExplainTransferRequest]) (*connect.Response[pb.ExplainTransferResponse], error) {
-	id, e := transferID(ctx, req.Msg.GetId())
+func (s *service) ExplainTransfer(ctx context.Context, req *pb.ExplainTransferRequest) (*pb.ExplainTransferResponse, error) {
+	id, e := transferID(ctx, req.GetId())
 	if e != nil {
 		return nil, e
 	}
@@ -71,14 +79,14 @@ func (s *service) ExplainTransfer(ctx context.Context, req *connect.Request[pb.E
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ExplainTransferResponse{
+	return &pb.ExplainTransferResponse{
 		Transfer: translate.ToMessage(view),
 		Reasons:  plainTexts(ctx, reasons),
-	}), nil
+	}, nil
 }
 
 // command implements all calls that apply an event to one transfer.
-func (s *service) command(ctx context.Context, id string, ev transfer.Event, etag string) (*connect.Response[pb.Transfer], error) {
+func (s *service) command(ctx context.Context, id string, ev transfer.Event, etag string) (*pb.Transfer, error) {
 	id, e := transferID(ctx, id)
 	if e != nil {
 		return nil, e
@@ -86,7 +94,7 @@ func (s *service) command(ctx context.Context, id string, ev transfer.Event, eta
 	return answer(s.engine.Command(ctx, id, ev, etag))
 }
 
-func (s *service) GetSummary(ctx context.Context, _ *connect.Request[pb.GetSummaryRequest]) (*connect.Response[pb.Summary], error) {
+func (s *service) GetSummary(ctx context.Context, _ *pb.GetSummaryRequest) (*pb.Summary, error) {
 	found, err := s.engine.Summary(ctx)
 	if err != nil {
 		return nil, err
@@ -109,5 +117,5 @@ func (s *service) GetSummary(ctx context.Context, _ *connect.Request[pb.GetSumma
 		out.AttentionCodes[code] = int32(n)
 		out.NeedsAttention += int32(n)
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"godwit/internal/caller"
@@ -24,7 +23,7 @@ type kind[T, M any] struct {
 }
 
 // call applies do to the named resource and responds with its new state.
-func (k kind[T, M]) call(ctx context.Context, name string, do func(context.Context, string) (T, error)) (*connect.Response[M], error) {
+func (k kind[T, M]) call(ctx context.Context, name string, do func(context.Context, string) (T, error)) (*M, error) {
 	if e := k.check(name); e != nil {
 		return nil, e
 	}
@@ -32,7 +31,7 @@ func (k kind[T, M]) call(ctx context.Context, name string, do func(context.Conte
 	if err != nil {
 		return nil, stopped(ctx, err)
 	}
-	return connect.NewResponse(k.show(found)), nil
+	return k.show(found), nil
 }
 
 // remove deletes the named resource.
@@ -51,7 +50,7 @@ func ownedKind[T, M any](check func(name string) *errcode.Error, name func(T) st
 	return owned[T, M]{kind[T, M]{check, name, show}}
 }
 
-func (k owned[T, M]) call(ctx context.Context, name string, do func(context.Context, string) (T, error)) (*connect.Response[M], error) {
+func (k owned[T, M]) call(ctx context.Context, name string, do func(context.Context, string) (T, error)) (*M, error) {
 	return k.kind.call(ctx, name, func(ctx context.Context, name string) (T, error) { return do(ctx, caller.Qualify(ctx, name)) })
 }
 

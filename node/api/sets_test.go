@@ -10,9 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"godwit/actors"
+	"godwit/node/api/rpctest"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -282,7 +281,7 @@ func TestListsOfSets(t *testing.T) {
 		a.sets.tasks[id] = actors.Task{State: task.State{ID: id, Phase: phase}}
 		a.sets.groups[id] = actors.Group{State: group.State{Spec: group.Spec{Name: id}}}
 	}
-	client := godwitv1connect.NewTaskServiceClient(a.Client(), a.URL)
+	client := godwitv1connect.NewTaskServiceClient(rpctest.Client(a.Client(), a.URL))
 	for want, req := range map[string]*pb.ListTasksRequest{
 		"x0 x1 x2 x3 x4 x5 x6 x7 x8 x9": {PageSize: 4},
 		"x0 x3 x6 x9":                   {PageSize: 2, Statuses: []pb.Task_Status{pb.Task_DEAD_LETTER}},
@@ -290,17 +289,17 @@ func TestListsOfSets(t *testing.T) {
 	} {
 		var ids []string
 		for {
-			page, err := client.ListTasks(t.Context(), connect.NewRequest(req))
+			page, err := client.ListTasks(t.Context(), req)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(page.Msg.GetTasks()) > int(req.GetPageSize()) {
-				t.Errorf("a page of %d", len(page.Msg.GetTasks()))
+			if len(page.GetTasks()) > int(req.GetPageSize()) {
+				t.Errorf("a page of %d", len(page.GetTasks()))
 			}
-			for _, m := range page.Msg.GetTasks() {
+			for _, m := range page.GetTasks() {
 				ids = append(ids, m.GetId())
 			}
-			req.PageToken = page.Msg.GetNextPageToken()
+			req.PageToken = page.GetNextPageToken()
 			if req.PageToken == "" {
 				break
 			}

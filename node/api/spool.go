@@ -6,10 +6,11 @@ import (
 	"errors"
 	"io"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/node/api/apigate"
 	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
 )
 
@@ -22,18 +23,18 @@ type Spooler interface {
 	Spool(ctx context.Context, r io.Reader) (url string, size int64, err error)
 }
 
-func (s *service) SpoolSource(ctx context.Context, stream *connect.ClientStream[pb.SpoolSourceRequest]) (*connect.Response[pb.SpoolSourceResponse], error) {
+func (s *service) SpoolSource(ctx context.Context, stream godwitv1connect.TransferServiceSpoolSourceServerStream) (*pb.SpoolSourceResponse, error) {
 	content := &spooled{stream: stream}
 	url, size, err := s.spooler.Spool(ctx, content)
 	if err = cmp.Or(content.err, err); err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.SpoolSourceResponse{Url: url, Size: size}), nil
+	return &pb.SpoolSourceResponse{Url: url, Size: size}, nil
 }
 
 // spooled reads the messages of a call as one stream of bytes. It holds one message at a time.
 type spooled struct {
-	stream *connect.ClientStream[pb.SpoolSourceRequest]
+	stream godwitv1connect.TransferServiceSpoolSourceServerStream
 	rest   []byte
 	size   int64
 	// err is the error that interrupted the content.
@@ -43,14 +44,15 @@ type spooled struct {
 // Read implements [io.Reader].
 func (r *spooled) Read(p []byte) (int, error) {
 	for len(r.rest) == 0 && r.err == nil {
-		if !r.stream.Receive() {
-			r.err = broken(r.stream.Err())
-			if r.err == nil {
-				return 0, io.EOF
-			}
-			break
+		req, err := r.stream.Receive()
+		switch {
+		case errors.Is(err, io.EOF):
+			return 0, io.EOF
+		case err != nil:
+			r.err = broken(err)
+		default:
+			r.take(req.GetData())
 		}
-		r.take(r.stream.Msg().GetData())
 	}
 	if r.err != nil {
 		return 0, r.err
@@ -72,13 +74,12 @@ func errSpoolLimit() error {
 	return errcode.Errorf(errcode.TooLarge, "upload exceeds the spool limit of %d bytes", int64(maxSpooled))
 }
 
-// broken returns why a client stream ended prematurely, or nil if it ended normally.
+// broken returns why a client stream ended prematurely.
 func broken(err error) error {
-	var known *errcode.Error
-	switch {
-	case err == nil || errors.As(err, &known):
-		return err
-	case connect.CodeOf(err) == connect.CodeResourceExhausted:
+	if known, ok := errors.AsType[*errcode.Error](err); ok {
+		return known
+	}
+	if connect.CodeOf(err) == connect.CodeResourceExhausted {
 		return errcode.Errorf(errcode.TooLarge, "message exceeds %d bytes", apigate.MaxRequest)
 	}
 	return &errcode.Error{Code: errcode.JSON, Message: "request body was truncated or timed out", Err: err}

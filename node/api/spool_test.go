@@ -10,7 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 
 	"godwit/internal/speedtest"
 	"godwit/node/api/apigate"
@@ -36,11 +38,11 @@ func (f *fakeEngine) Spool(_ context.Context, r io.Reader) (string, int64, error
 }
 
 // ways are the protocols that support client streams.
-var ways = map[string][]connect.ClientOption{
+var ways = map[string][]connecthttp.Option{
 	"Connect":      nil,
-	"Connect JSON": {connect.WithProtoJSON()},
-	"gRPC":         {connect.WithGRPC()},
-	"gRPC-Web":     {connect.WithGRPCWeb()},
+	"Connect JSON": {connecthttp.WithProtoJSON()},
+	"gRPC":         {connecthttp.WithGRPC()},
+	"gRPC-Web":     {connecthttp.WithGRPCWeb()},
 }
 
 func TestSpoolSource(t *testing.T) {
@@ -50,7 +52,10 @@ func TestSpoolSource(t *testing.T) {
 	for name, options := range ways {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range []int{0, 1, len(content)} {
-				stream := a.connect(options...).SpoolSource(t.Context())
+				stream, err := a.connect(options...).SpoolSource(t.Context())
+				if err != nil {
+					t.Fatal(err)
+				}
 				for rest := content[:size]; len(rest) > 0; {
 					n := min(len(rest), 1<<20)
 					if err := stream.Send(&pb.SpoolSourceRequest{Data: rest[:n]}); err != nil {
@@ -63,8 +68,8 @@ func TestSpoolSource(t *testing.T) {
 					t.Fatal(err)
 				}
 				want := fmt.Sprintf("file:///spool/%x", sha256.Sum256(content[:size]))
-				if answer.Msg.GetUrl() != want || answer.Msg.GetSize() != int64(size) {
-					t.Errorf("%d bytes: %v, want %s", size, answer.Msg, want)
+				if answer.GetUrl() != want || answer.GetSize() != int64(size) {
+					t.Errorf("%d bytes: %v, want %s", size, answer, want)
 				}
 			}
 		})
@@ -74,11 +79,14 @@ func TestSpoolSource(t *testing.T) {
 func TestSpoolSourceFails(t *testing.T) {
 	a := startAPI(t, nil)
 	a.engine.err = &errcode.Error{Code: errcode.StoreUnavailable, Op: "spool", Message: "the store is away"}
-	stream := a.connect().SpoolSource(t.Context())
+	stream, err := a.connect().SpoolSource(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
 	if err := stream.Send(&pb.SpoolSourceRequest{Data: []byte("x")}); err != nil {
 		t.Fatal(err)
 	}
-	_, err := stream.CloseAndReceive()
+	_, err = stream.CloseAndReceive()
 	if got := detail(err).GetCode(); got != string(errcode.StoreUnavailable) {
 		t.Errorf("SpoolSource without the store: %v, want %s", err, errcode.StoreUnavailable)
 	}
@@ -86,11 +94,11 @@ func TestSpoolSourceFails(t *testing.T) {
 
 // detail returns the API's error detail, which accompanies the Connect code.
 func detail(err error) *pb.Error {
-	var failed *connect.Error
-	if !errors.As(err, &failed) || len(failed.Details()) == 0 {
+	failed, ok := errors.AsType[*connect.Error](err)
+	if !ok || len(failed.Details()) == 0 {
 		return nil
 	}
-	value, _ := failed.Details()[0].Value()
+	value, _ := connectproto.UnmarshalErrorDetail(failed.Details()[0])
 	e, _ := value.(*pb.Error)
 	return e
 }
@@ -136,7 +144,10 @@ func TestSpoolSourceNeedsAToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := startAPI(t, func(c *Config) { c.Tokens = tokens })
-	stream := a.connect().SpoolSource(t.Context())
+	stream, err := a.connect().SpoolSource(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
 	// Whether this message is sent depends on timing.
 	_ = stream.Send(&pb.SpoolSourceRequest{Data: []byte("x")})
 	if _, err := stream.CloseAndReceive(); connect.CodeOf(err) != connect.CodeUnauthenticated {
@@ -160,8 +171,7 @@ func TestSpooledIsBounded(t *testing.T) {
 	}
 	r.take([]byte("d"))
 	n, err := r.Read(p)
-	var e *errcode.Error
-	if n != 0 || !errors.As(err, &e) || e.Code != errcode.TooLarge {
+	if n != 0 || !errcode.Has(err, errcode.TooLarge) {
 		t.Errorf("beyond: %d, %v", n, err)
 	}
 }

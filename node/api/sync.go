@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
@@ -104,22 +103,22 @@ var (
 	})
 )
 
-func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.CreateSyncRequest]) (*connect.Response[pb.Sync], error) {
-	source := req.Msg.GetSync().GetTemplate().GetSource().GetUrl()
-	if e := s.resolveSync(ctx, req.Msg.GetSync()); e != nil {
+func (s syncService) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) (*pb.Sync, error) {
+	source := req.GetSync().GetTemplate().GetSource().GetUrl()
+	if e := s.resolveSync(ctx, req.GetSync()); e != nil {
 		return nil, e
 	}
-	spec, secret, e := s.names.ToSyncSpec(req.Msg.GetSync(), s.places(ctx), func(name string) string { return s.webhookSecret(ctx, caller.Qualify(ctx, name)) })
+	spec, secret, e := s.names.ToSyncSpec(req.GetSync(), s.places(ctx), func(name string) string { return s.webhookSecret(ctx, caller.Qualify(ctx, name)) })
 	if e != nil {
 		return nil, e
 	}
-	req.Msg.Sync.Checksums = nil // spec has its own copy, and the map can take 70 MiB
+	req.Sync.Checksums = nil // spec has its own copy, and the map can take 70 MiB
 	if err := syncio.CheckNewSync(ctx, s.places(ctx), &spec, source); err != nil {
 		return nil, err
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
-	state, err := s.create(ctx, &spec, req.Msg)
-	if errors.As(err, &e) {
+	state, err := s.create(ctx, &spec, req)
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		err = translate.SyncField(e)
 	}
 	if err != nil {
@@ -129,7 +128,7 @@ func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.Cre
 	if secret != "" && m.GetWebhook() != nil {
 		m.Webhook.Secret = secret
 	}
-	return connect.NewResponse(m), nil
+	return m, nil
 }
 
 // webhookSecret generates the secret for the webhook of a sync.
@@ -199,19 +198,19 @@ func (s syncService) detailed(ctx context.Context, state *syncs.State, run *sync
 	return m
 }
 
-func (s syncService) GetSync(ctx context.Context, req *connect.Request[pb.GetSyncRequest]) (*connect.Response[pb.Sync], error) {
-	state, err := s.get(ctx, req.Msg.GetName())
+func (s syncService) GetSync(ctx context.Context, req *pb.GetSyncRequest) (*pb.Sync, error) {
+	state, err := s.get(ctx, req.GetName())
 	if err != nil {
 		return nil, err
 	}
 	m := s.detailed(ctx, state, state.Current())
 	m.HiddenSettings = translate.HiddenSettings(&state.Spec)
 	m.Runs = translate.ToSyncRuns(caller.Namespace(ctx), state)
-	return connect.NewResponse(m), nil
+	return m, nil
 }
 
-func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.ExplainSyncRequest]) (*connect.Response[pb.ExplainSyncResponse], error) {
-	state, err := s.get(ctx, req.Msg.GetName())
+func (s syncService) ExplainSync(ctx context.Context, req *pb.ExplainSyncRequest) (*pb.ExplainSyncResponse, error) {
+	state, err := s.get(ctx, req.GetName())
 	if err != nil {
 		return nil, err
 	}
@@ -220,20 +219,20 @@ func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.Ex
 	if run != nil && run.Status == syncs.StatusRunning {
 		limits = s.syncs.SyncLimits(ctx, state.Spec.Name)
 	}
-	return connect.NewResponse(&pb.ExplainSyncResponse{
+	return &pb.ExplainSyncResponse{
 		Sync:    s.detailed(ctx, state, run),
 		Reasons: plainTexts(ctx, translate.SyncReasons(state, run, limits)),
-	}), nil
+	}, nil
 }
 
-func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.ListSyncsRequest]) (*connect.Response[pb.ListSyncsResponse], error) {
-	wanted, err := among(req.Msg.GetStatuses())
+func (s syncService) ListSyncs(ctx context.Context, req *pb.ListSyncsRequest) (*pb.ListSyncsResponse, error) {
+	wanted, err := among(req.GetStatuses())
 	if err != nil {
 		return nil, err
 	}
 	out := &pb.ListSyncsResponse{}
 	listed := syncKind
-	if req.Msg.GetAllNamespaces() {
+	if req.GetAllNamespaces() {
 		if err := apigate.AccessOf(ctx).CheckAllNamespaces(); err != nil {
 			return nil, err
 		}
@@ -241,43 +240,43 @@ func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.List
 		listed = syncWithNamespace
 		out.AllNamespaces = new(true)
 	}
-	out.Syncs, out.NextPageToken, err = listed.orderedPage(ctx, s.pages, req.Msg, syncOrdering, s.syncs.List, func(state *syncs.State) bool {
+	out.Syncs, out.NextPageToken, err = listed.orderedPage(ctx, s.pages, req, syncOrdering, s.syncs.List, func(state *syncs.State) bool {
 		return !state.Draft && wanted(syncKind.show(state).GetStatus().String())
 	})
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
-func (s syncService) RunSync(ctx context.Context, req *connect.Request[pb.RunSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		return s.run(ctx, name, req.Msg)
+func (s syncService) RunSync(ctx context.Context, req *pb.RunSyncRequest) (*pb.Sync, error) {
+	return startedSync.call(ctx, req.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.run(ctx, name, req)
 	})
 }
 
-func (s syncService) PauseSync(ctx context.Context, req *connect.Request[pb.PauseSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return syncKind.call(ctx, req.Msg.GetName(), s.syncs.Pause)
+func (s syncService) PauseSync(ctx context.Context, req *pb.PauseSyncRequest) (*pb.Sync, error) {
+	return syncKind.call(ctx, req.GetName(), s.syncs.Pause)
 }
 
-func (s syncService) ResumeSync(ctx context.Context, req *connect.Request[pb.ResumeSyncRequest]) (*connect.Response[pb.Sync], error) {
-	if req.Msg.GetFollowed() {
-		return startedSync.call(ctx, req.Msg.GetName(), s.syncs.Continue)
+func (s syncService) ResumeSync(ctx context.Context, req *pb.ResumeSyncRequest) (*pb.Sync, error) {
+	if req.GetFollowed() {
+		return startedSync.call(ctx, req.GetName(), s.syncs.Continue)
 	}
-	return startedSync.call(ctx, req.Msg.GetName(), s.syncs.Resume)
+	return startedSync.call(ctx, req.GetName(), s.syncs.Resume)
 }
 
-func (s syncService) CancelSync(ctx context.Context, req *connect.Request[pb.CancelSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return syncKind.call(ctx, req.Msg.GetName(), s.syncs.Cancel)
+func (s syncService) CancelSync(ctx context.Context, req *pb.CancelSyncRequest) (*pb.Sync, error) {
+	return syncKind.call(ctx, req.GetName(), s.syncs.Cancel)
 }
 
-func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.ApproveSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
+func (s syncService) ApproveSync(ctx context.Context, req *pb.ApproveSyncRequest) (*pb.Sync, error) {
+	return startedSync.call(ctx, req.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
 		approve := s.syncs.Approve
-		if req.Msg.GetOnlyDeletions() {
+		if req.GetOnlyDeletions() {
 			approve = s.syncs.ApproveOnly
 		}
-		state, err := approve(ctx, name, int64(req.Msg.GetRun()))
+		state, err := approve(ctx, name, int64(req.GetRun()))
 		if err != nil {
 			return nil, err
 		}
@@ -289,23 +288,23 @@ func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.Ap
 	})
 }
 
-func (s syncService) AcknowledgeSync(ctx context.Context, req *connect.Request[pb.AcknowledgeSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return syncKind.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		return s.syncs.Acknowledge(ctx, name, int64(req.Msg.GetRun()))
+func (s syncService) AcknowledgeSync(ctx context.Context, req *pb.AcknowledgeSyncRequest) (*pb.Sync, error) {
+	return syncKind.call(ctx, req.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.syncs.Acknowledge(ctx, name, int64(req.GetRun()))
 	})
 }
 
-func (s syncService) DeleteSync(ctx context.Context, req *connect.Request[pb.DeleteSyncRequest]) (*connect.Response[pb.DeleteSyncResponse], error) {
-	return connect.NewResponse(&pb.DeleteSyncResponse{}), syncKind.remove(ctx, req.Msg.GetName(), s.syncs.Delete)
+func (s syncService) DeleteSync(ctx context.Context, req *pb.DeleteSyncRequest) (*pb.DeleteSyncResponse, error) {
+	return &pb.DeleteSyncResponse{}, syncKind.remove(ctx, req.GetName(), s.syncs.Delete)
 }
 
-func (s syncService) WatchSync(ctx context.Context, req *connect.Request[pb.WatchSyncRequest], stream *connect.ServerStream[pb.Sync]) error {
+func (s syncService) WatchSync(ctx context.Context, req *pb.WatchSyncRequest, stream godwitv1connect.SyncServiceWatchSyncServerStream) error {
 	done, e := s.watchers.Add(ctx)
 	if e != nil {
 		return e
 	}
 	defer done()
-	return s.FollowRun(ctx, req.Msg, stream.Send)
+	return s.FollowRun(ctx, req, stream.Send)
 }
 
 // FollowRun implements [rest.Syncs].
@@ -339,8 +338,8 @@ func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, se
 	}
 }
 
-func (s syncService) ListSyncEntries(ctx context.Context, req *connect.Request[pb.ListSyncEntriesRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
-	return s.Report(ctx, req.Msg, stream.Send)
+func (s syncService) ListSyncEntries(ctx context.Context, req *pb.ListSyncEntriesRequest, stream godwitv1connect.SyncServiceListSyncEntriesServerStream) error {
+	return s.Report(ctx, req, stream.Send)
 }
 
 // Report implements [rest.Syncs].
@@ -366,11 +365,11 @@ func (s syncService) Report(ctx context.Context, req *pb.ListSyncEntriesRequest,
 	return sendSyncEntries(ctx, s.syncs.Report(ctx, name, run, only), send)
 }
 
-func (s syncService) VerifySync(ctx context.Context, req *connect.Request[pb.VerifySyncRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
-	if e := plan.CheckName(req.Msg.GetName()); e != nil {
+func (s syncService) VerifySync(ctx context.Context, req *pb.VerifySyncRequest, stream godwitv1connect.SyncServiceVerifySyncServerStream) error {
+	if e := plan.CheckName(req.GetName()); e != nil {
 		return e
 	}
-	return sendSyncEntries(ctx, s.syncs.Verify(ctx, caller.Qualify(ctx, req.Msg.GetName()), req.Msg.GetContent()), stream.Send)
+	return sendSyncEntries(ctx, s.syncs.Verify(ctx, caller.Qualify(ctx, req.GetName()), req.GetContent()), stream.Send)
 }
 
 func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]plan.Entry, error], send func(*pb.ListSyncEntriesResponse) error) error {

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"connectrpc.com/connect"
-
 	"godwit/node/api/audit"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
@@ -17,16 +15,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.UpdateSyncRequest]) (*connect.Response[pb.Sync], error) {
-	if req.Msg.GetSync() == nil {
+func (s syncService) UpdateSync(ctx context.Context, req *pb.UpdateSyncRequest) (*pb.Sync, error) {
+	if req.GetSync() == nil {
 		return nil, translate.Missing("sync")
 	}
-	audit.From(ctx).AddDetail("changed", strings.Join(req.Msg.GetUpdateMask().GetPaths(), ","))
+	audit.From(ctx).AddDetail("changed", strings.Join(req.GetUpdateMask().GetPaths(), ","))
 	var secret string
-	res, err := syncKind.call(ctx, req.Msg.GetSync().GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
+	res, err := syncKind.call(ctx, req.GetSync().GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
 		return s.syncs.Update(ctx, name, func(old *plan.Spec) (*plan.Spec, error) {
-			spec, err := s.updated(ctx, old, req.Msg)
-			if err == nil && needsSecret(req.Msg) {
+			spec, err := s.updated(ctx, old, req)
+			if err == nil && needsSecret(req) {
 				secret = s.signWebhook(ctx, old, spec)
 			}
 			return spec, err
@@ -38,7 +36,7 @@ func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.Upd
 	if err != nil {
 		return nil, err
 	}
-	if hook := res.Msg.GetWebhook(); hook != nil {
+	if hook := res.GetWebhook(); hook != nil {
 		hook.Secret = secret
 	}
 	return res, nil

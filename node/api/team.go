@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"godwit/actors/record"
 	"godwit/node/api/apigate"
 	"godwit/node/api/auth"
@@ -27,14 +25,7 @@ type teamService struct {
 
 var _ godwitv1connect.TeamServiceHandler = teamService{}
 
-func respond[M any](m *M, err error) (*connect.Response[M], error) {
-	if err != nil {
-		return nil, err
-	}
-	return connect.NewResponse(m), nil
-}
-
-func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCallerRequest]) (*connect.Response[pb.Caller], error) {
+func (t teamService) GetCaller(ctx context.Context, _ *pb.GetCallerRequest) (*pb.Caller, error) {
 	snapshot, err := t.teams.Current(ctx)
 	if err != nil {
 		return nil, err
@@ -57,19 +48,19 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 	if slices.Contains(m.GetMethods(), "PlaceService/ListEntries") {
 		m.Roots = t.roots(access.Namespace)
 	}
-	return connect.NewResponse(m), nil
+	return m, nil
 }
 
 func selectable(access apigate.Access, snapshot *auth.Snapshot) []string {
 	return slices.DeleteFunc(snapshot.Names(), func(name string) bool { return !access.MaySelect(name) })
 }
 
-func (t teamService) CreateNamespace(ctx context.Context, req *connect.Request[pb.CreateNamespaceRequest]) (*connect.Response[pb.Namespace], error) {
-	return respond(t.teams.CreateNamespace(ctx, req.Msg.GetNamespace()))
+func (t teamService) CreateNamespace(ctx context.Context, req *pb.CreateNamespaceRequest) (*pb.Namespace, error) {
+	return t.teams.CreateNamespace(ctx, req.GetNamespace())
 }
 
-func (t teamService) GetNamespace(ctx context.Context, req *connect.Request[pb.GetNamespaceRequest]) (*connect.Response[pb.Namespace], error) {
-	name := req.Msg.GetName()
+func (t teamService) GetNamespace(ctx context.Context, req *pb.GetNamespaceRequest) (*pb.Namespace, error) {
+	name := req.GetName()
 	if e := namespace.CheckName(name); e != nil {
 		return nil, e
 	}
@@ -80,10 +71,10 @@ func (t teamService) GetNamespace(ctx context.Context, req *connect.Request[pb.G
 	if err != nil {
 		return nil, err
 	}
-	return respond(snapshot.Namespace(name))
+	return snapshot.Namespace(name)
 }
 
-func (t teamService) ListNamespaces(ctx context.Context, _ *connect.Request[pb.ListNamespacesRequest]) (*connect.Response[pb.ListNamespacesResponse], error) {
+func (t teamService) ListNamespaces(ctx context.Context, _ *pb.ListNamespacesRequest) (*pb.ListNamespacesResponse, error) {
 	snapshot, err := t.teams.Latest(ctx)
 	if err != nil {
 		return nil, err
@@ -96,15 +87,15 @@ func (t teamService) ListNamespaces(ctx context.Context, _ *connect.Request[pb.L
 		}
 		out.Namespaces = append(out.Namespaces, n)
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
-func (t teamService) UpdateNamespace(ctx context.Context, req *connect.Request[pb.UpdateNamespaceRequest]) (*connect.Response[pb.Namespace], error) {
-	return respond(t.teams.UpdateNamespace(ctx, req.Msg.GetNamespace(), req.Msg.GetUpdateMask().GetPaths()))
+func (t teamService) UpdateNamespace(ctx context.Context, req *pb.UpdateNamespaceRequest) (*pb.Namespace, error) {
+	return t.teams.UpdateNamespace(ctx, req.GetNamespace(), req.GetUpdateMask().GetPaths())
 }
 
-func (t teamService) DeleteNamespace(ctx context.Context, req *connect.Request[pb.DeleteNamespaceRequest]) (*connect.Response[pb.DeleteNamespaceResponse], error) {
-	return respond(&pb.DeleteNamespaceResponse{}, t.teams.DeleteNamespace(ctx, req.Msg.GetName()))
+func (t teamService) DeleteNamespace(ctx context.Context, req *pb.DeleteNamespaceRequest) (*pb.DeleteNamespaceResponse, error) {
+	return &pb.DeleteNamespaceResponse{}, t.teams.DeleteNamespace(ctx, req.GetName())
 }
 
 // changeScope returns the scope of the tokens and bindings that a call may remove.
@@ -121,45 +112,45 @@ func listScope(ctx context.Context) auth.Scope {
 	return changeScope(ctx)
 }
 
-func (t teamService) CreateToken(ctx context.Context, req *connect.Request[pb.CreateTokenRequest]) (*connect.Response[pb.Token], error) {
+func (t teamService) CreateToken(ctx context.Context, req *pb.CreateTokenRequest) (*pb.Token, error) {
 	access := apigate.AccessOf(ctx)
-	switch role := auth.Role(req.Msg.GetRole()); {
+	switch role := auth.Role(req.GetRole()); {
 	case !t.authenticates:
 		return nil, errcode.Errorf(errcode.TokenInvalid, "cannot create token: authentication is disabled on this server; start the server with --api-token-file")
 	case role.OfCluster() && access.Role != auth.Root:
 		return nil, errcode.Errorf(errcode.Denied, "%s has role %s and can only grant the viewer, writer and admin roles", access.Name, access.Role)
 	}
-	return respond(t.teams.CreateToken(ctx, access.Namespace, access.Name, req.Msg))
+	return t.teams.CreateToken(ctx, access.Namespace, access.Name, req)
 }
 
-func (t teamService) ListTokens(ctx context.Context, _ *connect.Request[pb.ListTokensRequest]) (*connect.Response[pb.ListTokensResponse], error) {
+func (t teamService) ListTokens(ctx context.Context, _ *pb.ListTokensRequest) (*pb.ListTokensResponse, error) {
 	snapshot, err := t.teams.Latest(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ListTokensResponse{Tokens: snapshot.Tokens(listScope(ctx))}), nil
+	return &pb.ListTokensResponse{Tokens: snapshot.Tokens(listScope(ctx))}, nil
 }
 
-func (t teamService) RevokeToken(ctx context.Context, req *connect.Request[pb.RevokeTokenRequest]) (*connect.Response[pb.RevokeTokenResponse], error) {
-	return respond(&pb.RevokeTokenResponse{}, t.teams.RevokeToken(ctx, changeScope(ctx), req.Msg.GetName()))
+func (t teamService) RevokeToken(ctx context.Context, req *pb.RevokeTokenRequest) (*pb.RevokeTokenResponse, error) {
+	return &pb.RevokeTokenResponse{}, t.teams.RevokeToken(ctx, changeScope(ctx), req.GetName())
 }
 
-func (t teamService) CreateBinding(ctx context.Context, req *connect.Request[pb.CreateBindingRequest]) (*connect.Response[pb.Binding], error) {
-	if req.Msg.GetBinding() == nil {
+func (t teamService) CreateBinding(ctx context.Context, req *pb.CreateBindingRequest) (*pb.Binding, error) {
+	if req.GetBinding() == nil {
 		return nil, translate.Missing("binding")
 	}
-	return respond(t.teams.CreateBinding(ctx, apigate.AccessOf(ctx).Namespace, req.Msg.GetBinding()))
+	return t.teams.CreateBinding(ctx, apigate.AccessOf(ctx).Namespace, req.GetBinding())
 }
 
-func (t teamService) ListBindings(ctx context.Context, _ *connect.Request[pb.ListBindingsRequest]) (*connect.Response[pb.ListBindingsResponse], error) {
+func (t teamService) ListBindings(ctx context.Context, _ *pb.ListBindingsRequest) (*pb.ListBindingsResponse, error) {
 	snapshot, err := t.teams.Latest(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ListBindingsResponse{Bindings: snapshot.Bindings(listScope(ctx))}), nil
+	return &pb.ListBindingsResponse{Bindings: snapshot.Bindings(listScope(ctx))}, nil
 }
 
 // DeleteBinding finds a binding in any namespace unless the call names one, because ids are unique.
-func (t teamService) DeleteBinding(ctx context.Context, req *connect.Request[pb.DeleteBindingRequest]) (*connect.Response[pb.DeleteBindingResponse], error) {
-	return respond(&pb.DeleteBindingResponse{}, t.teams.DeleteBinding(ctx, listScope(ctx), req.Msg.GetId()))
+func (t teamService) DeleteBinding(ctx context.Context, req *pb.DeleteBindingRequest) (*pb.DeleteBindingResponse, error) {
+	return &pb.DeleteBindingResponse{}, t.teams.DeleteBinding(ctx, listScope(ctx), req.GetId())
 }

@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"connectrpc.com/connect"
-
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/transfer/errcode"
 	"godwit/transfer/warm"
 )
 
@@ -43,20 +42,20 @@ var (
 	})
 )
 
-func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.CreateWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {
-	if e := s.resolveRemotes(ctx, req.Msg.GetWarmSet().GetDownload(), "warmSet.download."); e != nil {
+func (s warmService) CreateWarmSet(ctx context.Context, req *pb.CreateWarmSetRequest) (*pb.WarmSet, error) {
+	if e := s.resolveRemotes(ctx, req.GetWarmSet().GetDownload(), "warmSet.download."); e != nil {
 		return nil, e
 	}
-	if e := s.resolveTemplate(ctx, req.Msg.GetWarmSet().GetCompletionGroup().GetSubmit().GetTransfer()); e != nil {
+	if e := s.resolveTemplate(ctx, req.GetWarmSet().GetCompletionGroup().GetSubmit().GetTransfer()); e != nil {
 		return nil, e
 	}
-	spec, e := s.names.ToWarmSpec(req.Msg.GetWarmSet())
+	spec, e := s.names.ToWarmSpec(req.GetWarmSet())
 	if e != nil {
 		return nil, e
 	}
 	secret := translate.NewSecret()
-	made, used, err := s.sets.CreateWarmSet(ctx, spec, req.Msg.GetReplace(), secret)
-	if errors.As(err, &e) {
+	made, used, err := s.sets.CreateWarmSet(ctx, spec, req.GetReplace(), secret)
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		err = translate.WarmField(e)
 	}
 	if err != nil {
@@ -66,14 +65,14 @@ func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.
 	if used {
 		out.CompletionGroup.Webhook.Secret = secret
 	}
-	return connect.NewResponse(out), nil
+	return out, nil
 }
 
-func (s warmService) GetWarmSet(ctx context.Context, req *connect.Request[pb.GetWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {
+func (s warmService) GetWarmSet(ctx context.Context, req *pb.GetWarmSetRequest) (*pb.WarmSet, error) {
 	var limits []string
-	res, err := warmSets.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (warm.State, error) {
+	res, err := warmSets.call(ctx, req.GetName(), func(ctx context.Context, name string) (warm.State, error) {
 		set, err := s.sets.WarmSet(ctx, name)
-		if err == nil && set.Running && req.Msg.GetExplain() {
+		if err == nil && set.Running && req.GetExplain() {
 			limits = s.sets.WarmLimits(ctx, &set)
 		}
 		return set, err
@@ -81,22 +80,22 @@ func (s warmService) GetWarmSet(ctx context.Context, req *connect.Request[pb.Get
 	if err != nil {
 		return nil, err
 	}
-	res.Msg.Reasons = plainTexts(ctx, limits)
+	res.Reasons = plainTexts(ctx, limits)
 	return res, nil
 }
 
-func (s warmService) ListWarmSets(ctx context.Context, req *connect.Request[pb.ListWarmSetsRequest]) (*connect.Response[pb.ListWarmSetsResponse], error) {
-	page, next, err := warmSetsOnly.page(ctx, s.pages, req.Msg, s.sets.WarmSets, func(warm.State) bool { return true })
+func (s warmService) ListWarmSets(ctx context.Context, req *pb.ListWarmSetsRequest) (*pb.ListWarmSetsResponse, error) {
+	page, next, err := warmSetsOnly.page(ctx, s.pages, req, s.sets.WarmSets, func(warm.State) bool { return true })
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ListWarmSetsResponse{WarmSets: page, NextPageToken: next}), nil
+	return &pb.ListWarmSetsResponse{WarmSets: page, NextPageToken: next}, nil
 }
 
-func (s warmService) RunWarmSet(ctx context.Context, req *connect.Request[pb.RunWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {
-	return warmSetsOnly.call(ctx, req.Msg.GetName(), s.sets.RunWarmSet)
+func (s warmService) RunWarmSet(ctx context.Context, req *pb.RunWarmSetRequest) (*pb.WarmSet, error) {
+	return warmSetsOnly.call(ctx, req.GetName(), s.sets.RunWarmSet)
 }
 
-func (s warmService) DeleteWarmSet(ctx context.Context, req *connect.Request[pb.DeleteWarmSetRequest]) (*connect.Response[pb.DeleteWarmSetResponse], error) {
-	return connect.NewResponse(&pb.DeleteWarmSetResponse{}), warmSets.remove(ctx, req.Msg.GetName(), s.sets.DeleteWarmSet)
+func (s warmService) DeleteWarmSet(ctx context.Context, req *pb.DeleteWarmSetRequest) (*pb.DeleteWarmSetResponse, error) {
+	return &pb.DeleteWarmSetResponse{}, warmSets.remove(ctx, req.GetName(), s.sets.DeleteWarmSet)
 }

@@ -6,12 +6,11 @@ import (
 	"errors"
 	"io"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/panics"
 	"godwit/node/api/apigate"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
 )
 
@@ -20,13 +19,16 @@ const maxWatched = 10000
 
 // WatchTransfers streams transfers as they change, until all that were named
 // are terminal or the node stops.
-func (s *service) WatchTransfers(ctx context.Context, req *connect.Request[pb.WatchTransfersRequest], stream *connect.ServerStream[pb.WatchTransfersResponse]) error {
+func (s *service) WatchTransfers(ctx context.Context, req *pb.WatchTransfersRequest, stream godwitv1connect.TransferServiceWatchTransfersServerStream) error {
 	done, e := s.watchers.Add(ctx)
 	if e != nil {
 		return e
 	}
 	defer done()
-	return s.follow(ctx, req.Msg, func(res *pb.WatchTransfersResponse, more bool) error {
+	return s.follow(ctx, req, func(res *pb.WatchTransfersResponse, more bool) error {
+		if res == nil {
+			return stream.SendHeaders()
+		}
 		apigate.HoldFlush(ctx, more)
 		return stream.Send(res)
 	})

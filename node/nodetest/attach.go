@@ -9,9 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/internal/cloudtest"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -40,7 +41,7 @@ func Attach[A Attachment, Config any](t *testing.T, attach func(context.Context,
 
 // Attached returns an API client for the node that a is attached to.
 func Attached(a Attachment) godwitv1connect.TransferServiceClient {
-	return godwitv1connect.NewTransferServiceClient(a.HTTPClient(), "http://localhost")
+	return godwitv1connect.NewTransferServiceClient(rpctest.Client(a.HTTPClient(), "http://localhost"))
 }
 
 // FollowToEnd waits for transfer "t1" to finish, resuming it if it is paused, and returns its final state.
@@ -49,28 +50,28 @@ func FollowToEnd(t *testing.T, a Attachment) *pb.Transfer {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	client := Attached(a)
-	stream, err := client.WatchTransfers(ctx, connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
+	stream, err := client.WatchTransfers(ctx, &pb.WatchTransfersRequest{Ids: []string{"t1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = stream.Close() }()
 	var last *pb.Transfer
 	resumed := false
-	for stream.Receive() {
+	for response, err := range rpctest.Messages(stream) {
+		if err != nil {
+			t.Fatalf("it is %v: %v", last, err)
+		}
 		// Resume the transfer whenever it is reported as paused. The first update may not show that yet, because the
 		// transfer can still appear to be owned by the node that exited.
-		if last = stream.Msg().GetTransfer(); last.GetStatus() == pb.Transfer_PAUSED {
+		if last = response.GetTransfer(); last.GetStatus() == pb.Transfer_PAUSED {
 			// The stream may report a stale paused status after the first resume has already finished the transfer, so
 			// a repeated resume may fail.
-			_, err := client.ResumeTransfer(ctx, connect.NewRequest(&pb.ResumeTransferRequest{Id: "t1"}))
+			_, err := client.ResumeTransfer(ctx, &pb.ResumeTransferRequest{Id: "t1"})
 			if err != nil && (!resumed || connect.CodeOf(err) != connect.CodeFailedPrecondition) {
 				t.Fatal(err)
 			}
 			resumed = true
 		}
-	}
-	if stream.Err() != nil {
-		t.Fatalf("it is %v: %v", last, stream.Err())
 	}
 	return last
 }

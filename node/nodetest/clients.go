@@ -11,10 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"godwit/client"
 	"godwit/cluster/clustertest"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -40,7 +41,7 @@ func (d delayed) RoundTrip(r *http.Request) (*http.Response, error) {
 // RPC returns an API client with compression disabled, because compression would dominate the run time of tests that
 // read content.
 func RPC(n Node) godwitv1connect.TransferServiceClient {
-	return godwitv1connect.NewTransferServiceClient(HTTPClient(n), "http://"+n.Addr(), connect.WithAcceptCompression("gzip", nil, nil))
+	return godwitv1connect.NewTransferServiceClient(rpctest.Client(HTTPClient(n), "http://"+n.Addr(), connecthttp.WithCompressors()))
 }
 
 // Between returns a transfer from one URL to another.
@@ -53,19 +54,16 @@ func Await(t *testing.T, client godwitv1connect.TransferServiceClient) *pb.Trans
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	stream, err := client.WatchTransfers(ctx, connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
+	stream, err := client.WatchTransfers(ctx, &pb.WatchTransfersRequest{Ids: []string{"t1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = stream.Close() }()
-	var last *pb.Transfer
-	for stream.Receive() {
-		last = stream.Msg().GetTransfer()
+	final, err := rpctest.Last(stream)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if stream.Err() != nil {
-		t.Fatal(stream.Err())
-	}
-	return last
+	return final.GetTransfer()
 }
 
 // ClientAs returns a client for n that authenticates with token and uses the given namespace.

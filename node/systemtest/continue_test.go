@@ -10,8 +10,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
@@ -69,7 +67,7 @@ func TestContinueFrom(t *testing.T) {
 				want.Checksums = &pb.Checksums{Sha256: origin.SHA256()}
 			}
 			n := startNode(t, config.Config{FileRoots: []string{dir}, EgressAllow: []string{"127.0.0.0/8"}})
-			if _, err := nodetest.RPC(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: want})); err != nil {
+			if _, err := nodetest.RPC(n).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: want}); err != nil {
 				t.Fatal(err)
 			}
 			got := nodetest.Await(t, nodetest.RPC(n))

@@ -14,11 +14,12 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2/connecthttp"
 	"golang.org/x/sync/errgroup"
 
 	"godwit/internal/invariants/invariantstest"
 	"godwit/node"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -40,8 +41,8 @@ func BenchmarkSmallDownload(b *testing.B) {
 			b.Error(err)
 		}
 	})
-	uncompressed := connect.WithAcceptCompression("gzip", nil, nil) // as in the command
-	client := godwitv1connect.NewTransferServiceClient(attachment.HTTPClient(), node.AttachedURL, uncompressed)
+	uncompressed := connecthttp.WithCompressors() // as in the command
+	client := godwitv1connect.NewTransferServiceClient(rpctest.Client(attachment.HTTPClient(), node.AttachedURL, uncompressed))
 	folder := b.TempDir()
 	downloads := make([]*pb.Transfer, b.N)
 	for i := range downloads {
@@ -62,7 +63,7 @@ func BenchmarkSmallDownload(b *testing.B) {
 	watches.SetLimit(openChunks)
 	for chunk := range slices.Chunk(downloads, chunkSize) {
 		req := &pb.CreateTransfersRequest{Transfers: chunk, NewDestinations: true, Brief: true}
-		if _, err := client.CreateTransfers(b.Context(), connect.NewRequest(req)); err != nil {
+		if _, err := client.CreateTransfers(b.Context(), req); err != nil {
 			b.Fatal(err)
 		}
 		watches.Go(func() error { return watchUntilCompleted(b.Context(), client, chunk) })
@@ -82,31 +83,34 @@ func watchUntilCompleted(ctx context.Context, client godwitv1connect.TransferSer
 	for i, t := range chunk {
 		req.Ids[i] = t.GetId()
 	}
-	stream, err := client.WatchTransfers(ctx, connect.NewRequest(req))
+	stream, err := client.WatchTransfers(ctx, req)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = stream.Close() }()
 	completed := 0
-	for stream.Receive() {
-		if stream.Msg().GetTransfer().GetStatus() == pb.Transfer_COMPLETED {
+	for response, err := range rpctest.Messages(stream) {
+		if err != nil {
+			return err
+		}
+		if response.GetTransfer().GetStatus() == pb.Transfer_COMPLETED {
 			completed++
 		}
 	}
-	if stream.Err() == nil && completed < len(chunk) {
+	if completed < len(chunk) {
 		return fmt.Errorf("%d of %d transfers completed", completed, len(chunk))
 	}
-	return stream.Err()
+	return nil
 }
 
 // recordWrites returns how often a transfer's record was written, which is the last part of its ETag.
 func recordWrites(b *testing.B, client godwitv1connect.TransferServiceClient, id string) float64 {
 	b.Helper()
-	res, err := client.GetTransfer(b.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: id}))
+	res, err := client.GetTransfer(b.Context(), &pb.GetTransferRequest{Id: id})
 	if err != nil {
 		b.Fatal(err)
 	}
-	_, sequence, _ := strings.Cut(res.Msg.GetEtag(), "-")
+	_, sequence, _ := strings.Cut(res.GetEtag(), "-")
 	writes, err := strconv.ParseFloat(sequence, 64)
 	if err != nil {
 		b.Fatal(err)

@@ -11,9 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/node"
+	"godwit/node/api/rpctest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -22,13 +21,13 @@ import (
 
 func linkToFile(t *testing.T, n *node.Node, token, url string) (string, error) {
 	t.Helper()
-	req := connect.NewRequest(&pb.LinkContentRequest{Url: url})
-	req.Header().Set("Authorization", "Bearer "+token)
-	res, err := godwitv1connect.NewTransferServiceClient(nodetest.HTTPClient(n), "http://"+n.Addr()).LinkContent(t.Context(), req)
+	req := &pb.LinkContentRequest{Url: url}
+	ctx := rpctest.WithHeader(t.Context(), "Authorization", "Bearer "+token)
+	res, err := godwitv1connect.NewTransferServiceClient(rpctest.Client(nodetest.HTTPClient(n), "http://"+n.Addr())).LinkContent(ctx, req)
 	if err != nil {
 		return "", err
 	}
-	return res.Msg.GetPath(), nil
+	return res.GetPath(), nil
 }
 
 func TestLinkToAFileGivesOnlyThatFile(t *testing.T) {

@@ -12,8 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -55,9 +53,9 @@ func TestFindFailedTransfer(t *testing.T) {
 		Logger: slog.New(slog.NewJSONHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
 	create := func(id, source string) {
-		_, err := nodetest.RPC(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+		_, err := nodetest.RPC(n).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 			Id: id, Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: "file://" + root + source[len(source)-2:]},
-		}}))
+		}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,8 +89,8 @@ func TestFindFailedTransfer(t *testing.T) {
 	if len(list) != 1 || list[0].ID != id || list[0].Error.Code != failures[0][1] {
 		t.Errorf("the page lists %+v", list)
 	}
-	why, err := nodetest.RPC(n).ExplainTransfer(t.Context(), connect.NewRequest(&pb.ExplainTransferRequest{Id: id}))
-	if err != nil || !strings.Contains(strings.Join(why.Msg.GetReasons(), "\n"), "404") {
+	why, err := nodetest.RPC(n).ExplainTransfer(t.Context(), &pb.ExplainTransferRequest{Id: id})
+	if err != nil || !strings.Contains(strings.Join(why.GetReasons(), "\n"), "404") {
 		t.Errorf("explained by %v, %v", why, err)
 	}
 

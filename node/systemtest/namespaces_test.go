@@ -14,10 +14,11 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/node"
 	"godwit/node/api/apigate"
+	"godwit/node/api/rpctest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	"godwit/node/statestore"
@@ -301,14 +302,14 @@ func TestLinksAndPageTokensStayInTheirNamespace(t *testing.T) {
 	}
 
 	ml.add(nodetest.Between("u", "file://"+ml.file("t"), "file://"+ml.file("u")))
-	list := connect.NewRequest(&pb.ListTransfersRequest{PageSize: 1})
-	list.Header().Set(apigate.NamespaceHeader, "ml")
-	list.Msg.PageToken = nodetest.Must(nodetest.RPC(p.node).ListTransfers(p.ctx, list))(p).Msg.GetNextPageToken()
-	if got := nodetest.Must(nodetest.RPC(p.node).ListTransfers(p.ctx, list))(p).Msg.GetTransfers(); len(got) != 1 || got[0].GetId() != "u" {
+	list := &pb.ListTransfersRequest{PageSize: 1}
+	ctx := rpctest.WithHeader(p.ctx, apigate.NamespaceHeader, "ml")
+	list.PageToken = nodetest.Must(nodetest.RPC(p.node).ListTransfers(ctx, list))(p).GetNextPageToken()
+	if got := nodetest.Must(nodetest.RPC(p.node).ListTransfers(ctx, list))(p).GetTransfers(); len(got) != 1 || got[0].GetId() != "u" {
 		t.Errorf("the second page is %v", got)
 	}
-	list.Header().Set(apigate.NamespaceHeader, "web")
-	if _, err := nodetest.RPC(p.node).ListTransfers(p.ctx, list); connect.CodeOf(err) != connect.CodeInvalidArgument {
+	ctx = rpctest.WithHeader(p.ctx, apigate.NamespaceHeader, "web")
+	if _, err := nodetest.RPC(p.node).ListTransfers(ctx, list); connect.CodeOf(err) != connect.CodeInvalidArgument {
 		t.Errorf("a page token of another namespace: %v", err)
 	}
 }

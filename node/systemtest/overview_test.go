@@ -11,8 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
+	"godwit/node/api/rpctest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -31,48 +32,48 @@ type overview struct {
 func (s *simulation) overviewAt(addr string) overview { return overview{s, "http://" + addr} }
 
 // answered returns the response to a call that must succeed.
-func answered[T any](t *testing.T, res *connect.Response[T], err error) *T {
+func answered[T any](t *testing.T, res *T, err error) *T {
 	t.Helper()
 	if err != nil {
 		t.Fatalf("the call failed: %v", err)
 	}
-	return res.Msg
+	return res
 }
 
 func (o overview) summary(ns string) *pb.Summary {
 	o.Helper()
-	req := connect.NewRequest(&pb.GetSummaryRequest{})
-	req.Header().Set("Godwit-Namespace", ns)
-	res, err := godwitv1connect.NewTransferServiceClient(o.Servers.Client(), o.url).GetSummary(o.Context(), req)
+	req := &pb.GetSummaryRequest{}
+	ctx := rpctest.WithHeader(o.Context(), "Godwit-Namespace", ns)
+	res, err := godwitv1connect.NewTransferServiceClient(rpctest.Client(o.Servers.Client(), o.url)).GetSummary(ctx, req)
 	return answered(o.T, res, err)
 }
 
 func (o overview) node(name string) *pb.Node {
 	o.Helper()
-	api := godwitv1connect.NewClusterServiceClient(o.Servers.Client(), o.url)
-	res, err := api.GetNode(o.Context(), connect.NewRequest(&pb.GetNodeRequest{Name: name}))
+	api := godwitv1connect.NewClusterServiceClient(rpctest.Client(o.Servers.Client(), o.url))
+	res, err := api.GetNode(o.Context(), &pb.GetNodeRequest{Name: name})
 	return answered(o.T, res, err)
 }
 
 func (o overview) transfers(req *pb.ListTransfersRequest) []*pb.Transfer {
 	o.Helper()
-	api := godwitv1connect.NewTransferServiceClient(o.Servers.Client(), o.url)
-	res, err := api.ListTransfers(o.Context(), connect.NewRequest(req))
+	api := godwitv1connect.NewTransferServiceClient(rpctest.Client(o.Servers.Client(), o.url))
+	res, err := api.ListTransfers(o.Context(), req)
 	return answered(o.T, res, err).GetTransfers()
 }
 
 // syncs returns the names on all pages.
 func (o overview) syncs(req *pb.ListSyncsRequest) (names []string, _ error) {
-	api := godwitv1connect.NewSyncServiceClient(o.Servers.Client(), o.url)
+	api := godwitv1connect.NewSyncServiceClient(rpctest.Client(o.Servers.Client(), o.url))
 	for {
-		res, err := api.ListSyncs(o.Context(), connect.NewRequest(req))
+		res, err := api.ListSyncs(o.Context(), req)
 		if err != nil {
 			return nil, err
 		}
-		for _, s := range res.Msg.GetSyncs() {
+		for _, s := range res.GetSyncs() {
 			names = append(names, s.GetName())
 		}
-		req.PageToken = res.Msg.GetNextPageToken()
+		req.PageToken = res.GetNextPageToken()
 		if req.GetPageToken() == "" {
 			return names, nil
 		}
@@ -81,15 +82,15 @@ func (o overview) syncs(req *pb.ListSyncsRequest) (names []string, _ error) {
 
 func (o overview) completions(req *pb.ListCompletionGroupsRequest) []*pb.CompletionGroup {
 	o.Helper()
-	api := godwitv1connect.NewCompletionServiceClient(o.Servers.Client(), o.url)
-	res, err := api.ListCompletionGroups(o.Context(), connect.NewRequest(req))
+	api := godwitv1connect.NewCompletionServiceClient(rpctest.Client(o.Servers.Client(), o.url))
+	res, err := api.ListCompletionGroups(o.Context(), req)
 	return answered(o.T, res, err).GetCompletionGroups()
 }
 
 func (o overview) groups(req *pb.ListGroupsRequest) []*pb.Group {
 	o.Helper()
-	api := godwitv1connect.NewGroupServiceClient(o.Servers.Client(), o.url)
-	res, err := api.ListGroups(o.Context(), connect.NewRequest(req))
+	api := godwitv1connect.NewGroupServiceClient(rpctest.Client(o.Servers.Client(), o.url))
+	res, err := api.ListGroups(o.Context(), req)
 	return answered(o.T, res, err).GetGroups()
 }
 

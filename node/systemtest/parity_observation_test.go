@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"godwit/node/api/rpctest"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
@@ -87,7 +87,7 @@ func parityWatchers(t *testing.T) {
 	p.create(p.spec("t", o.URL("/f")))
 	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel()
-	stalled := nodetest.Must(nodetest.RPC(p.node).WatchTransfers(ctx, connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t"}})))(p)
+	stalled := nodetest.Must(nodetest.RPC(p.node).WatchTransfers(ctx, &pb.WatchTransfersRequest{Ids: []string{"t"}}))(p)
 	defer stalled.Close()
 	var watching, done sync.WaitGroup
 	for range 99 {
@@ -111,12 +111,9 @@ func parityWatchers(t *testing.T) {
 	tap.open()
 	p.completed("t", o)
 	done.Wait()
-	var last *pb.Transfer
-	for stalled.Receive() {
-		last = stalled.Msg().GetTransfer()
-	}
-	if stalled.Err() != nil || last.GetStatus() != pb.Transfer_COMPLETED {
-		t.Errorf("the stalled one saw last: %v, %v", last.GetStatus(), stalled.Err())
+	final, err := rpctest.Last(stalled)
+	if status := final.GetTransfer().GetStatus(); err != nil || status != pb.Transfer_COMPLETED {
+		t.Errorf("the stalled one saw last: %v, %v", status, err)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"testing"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"godwit/node/config"
@@ -37,10 +36,10 @@ func killed(t *testing.T, f *farSide, upload *pb.Upload) *pb.Transfer {
 	}
 	other := nodetest.StartHost(t, dir)
 	ours := mustAttach(t, dir)
-	_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Direction: pb.Transfer_UPLOAD, Upload: upload,
 		Source: &pb.Endpoint{Url: "file://" + source}, Destination: &pb.Endpoint{Url: f.URL + "/held"},
-	}}))
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}

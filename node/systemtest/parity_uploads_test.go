@@ -61,7 +61,7 @@ func parityUploadFile(t *testing.T) {
 func parityUploadStream(t *testing.T) {
 	f := newFarSide(t)
 	p := newParity(t)
-	stream := nodetest.RPC(p.node).SpoolSource(p.ctx)
+	stream := nodetest.Must(nodetest.RPC(p.node).SpoolSource(p.ctx))(p)
 	for rest := contentOf("t"); len(rest) > 0; {
 		n := min(len(rest), parityPart)
 		if err := stream.Send(&pb.SpoolSourceRequest{Data: rest[:n]}); err != nil {
@@ -69,7 +69,7 @@ func parityUploadStream(t *testing.T) {
 		}
 		rest = rest[n:]
 	}
-	kept := nodetest.Must(stream.CloseAndReceive())(p).Msg
+	kept := nodetest.Must(stream.CloseAndReceive())(p)
 	spec := p.upload("t", f.URL+"/f")
 	spec.Source.Url = kept.GetUrl()
 	spec.Upload.Spooled = true

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"connectrpc.com/connect"
 	"golang.org/x/time/rate"
 
 	"godwit/internal/speedtest"
@@ -63,17 +62,17 @@ func TestPlayers(t *testing.T) {
 
 	files := t.TempDir()
 	n := startNode(t, config.Config{FileRoots: []string{files}, EgressAllow: []string{"127.0.0.0/8"}})
-	_, err = nodetest.RPC(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	_, err = nodetest.RPC(n).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL + "/film.mov"}, Destination: &pb.Endpoint{Url: "file://" + files + "/film.mov"}, RandomAccess: true,
-	}}))
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	link, err := nodetest.RPC(n).LinkContent(t.Context(), connect.NewRequest(&pb.LinkContentRequest{Id: "t1"}))
+	link, err := nodetest.RPC(n).LinkContent(t.Context(), &pb.LinkContentRequest{Id: "t1"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	url := "http://" + n.Addr() + link.Msg.GetPath()
+	url := "http://" + n.Addr() + link.GetPath()
 	if got := run("ffprobe", "-v", "error", "-show_entries", "format=duration", "-of", "csv=p=0", url); string(got) != "600.000000\n" {
 		t.Errorf("ffprobe prints %q", got)
 	}
@@ -83,8 +82,8 @@ func TestPlayers(t *testing.T) {
 			t.Errorf("curl got other bytes from %d on", from)
 		}
 	}
-	state, err := nodetest.RPC(n).GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: "t1"}))
-	if err != nil || state.Msg.GetStatus() != pb.Transfer_RUNNING {
-		t.Errorf("the download is %s: %v", state.Msg.GetStatus(), err)
+	state, err := nodetest.RPC(n).GetTransfer(t.Context(), &pb.GetTransferRequest{Id: "t1"})
+	if err != nil || state.GetStatus() != pb.Transfer_RUNNING {
+		t.Errorf("the download is %s: %v", state.GetStatus(), err)
 	}
 }

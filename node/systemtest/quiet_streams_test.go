@@ -14,9 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -52,19 +51,23 @@ func (b *badNode) pausedSync(name string) {
 }
 
 // receivedIn returns the messages that a stream sends within a time.
-func receivedIn[Request, Response any](
-	t *testing.T, limit time.Duration, call func(context.Context, *connect.Request[Request]) (*connect.ServerStreamForClient[Response], error), req *Request,
-) (messages []*Response) {
+func receivedIn[Request, Response any, Stream interface {
+	Receive() (*Response, error)
+	Close() error
+}](t *testing.T, limit time.Duration, call func(context.Context, *Request) (Stream, error), req *Request) (messages []*Response) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer time.AfterFunc(limit, cancel).Stop()
-	stream, err := call(ctx, connect.NewRequest(req))
+	stream, err := call(ctx, req)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stream.Close()
-	for stream.Receive() {
-		messages = append(messages, stream.Msg())
+	for response, err := range rpctest.Messages(stream) {
+		if err != nil {
+			break
+		}
+		messages = append(messages, response)
 	}
 	return messages
 }
@@ -78,7 +81,7 @@ func TestQuietWatchesRepeatTheirState(t *testing.T) {
 		if len(transfers) < 3 || transfers[2].GetTransfer().GetId() != "idle" {
 			t.Errorf("WatchTransfers sent %v in 50 s, want the transfer at least three times", transfers)
 		}
-		syncs := godwitv1connect.NewSyncServiceClient(nodetest.HTTPClient(b.Node), "http://"+b.Addr())
+		syncs := godwitv1connect.NewSyncServiceClient(rpctest.Client(nodetest.HTTPClient(b.Node), "http://"+b.Addr()))
 		states := receivedIn(t, 50*time.Second, syncs.WatchSync, &pb.WatchSyncRequest{Name: "paused"})
 		if len(states) != 3 || states[2].GetStatus() != pb.Sync_PAUSED {
 			t.Errorf("WatchSync sent %v in 50 s, want the paused sync three times", states)
@@ -117,7 +120,7 @@ func TestQuietListingsStayOpen(t *testing.T) {
 		if err := os.Mkdir(b.root+"/empty", 0o700); err != nil {
 			t.Fatal(err)
 		}
-		places := godwitv1connect.NewPlaceServiceClient(nodetest.HTTPClient(b.Node), "http://"+b.Addr())
+		places := godwitv1connect.NewPlaceServiceClient(rpctest.Client(nodetest.HTTPClient(b.Node), "http://"+b.Addr()))
 		compared := receivedIn(t, time.Hour, places.ComparePlaces, &pb.ComparePlacesRequest{
 			Source:      &pb.Endpoint{Url: folder},
 			Destination: &pb.Endpoint{Url: "file://" + b.root + "/empty/"},

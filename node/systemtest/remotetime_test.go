@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -21,9 +19,9 @@ func TestRemoteTime(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
 	path := filepath.Join(t.TempDir(), "f")
 	n := startNode(t, config.Config{FileRoots: []string{filepath.Dir(path)}, EgressAllow: []string{"127.0.0.0/8"}})
-	_, err := nodetest.RPC(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	_, err := nodetest.RPC(n).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + path}, RemoteTime: true,
-	}}))
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,8 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"connectrpc.com/connect"
-
+	"godwit/node/api/rpctest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -40,24 +39,27 @@ func TestRightToPutIsEnough(t *testing.T) {
 	})
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 12 << 20})
 	client := nodetest.RPC(startNode(t, config.Config{EgressAllow: []string{"127.0.0.0/8"}}))
-	_, err := client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	_, err := client.CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "s3://bucket/key"}, PartSize: 5 << 20, Connections: 1,
-	}}))
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := client.WatchTransfers(t.Context(), connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
+	stream, err := client.WatchTransfers(t.Context(), &pb.WatchTransfersRequest{Ids: []string{"t1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for stream.Receive() && stream.Msg().GetTransfer().GetProgress().GetBytesDone() == 0 {
+	for response := range rpctest.Messages(stream) {
+		if response.GetTransfer().GetProgress().GetBytesDone() > 0 {
+			break
+		}
 	}
 	close(firstStored)
 	_ = stream.Close()
 	if got := nodetest.Await(t, client); got.GetError().GetCode() != "store.denied" {
 		t.Fatalf("the first attempt ended as %v, want the error store.denied", got)
 	}
-	if _, err := client.RetryTransfer(t.Context(), connect.NewRequest(&pb.RetryTransferRequest{Id: "t1"})); err != nil {
+	if _, err := client.RetryTransfer(t.Context(), &pb.RetryTransferRequest{Id: "t1"}); err != nil {
 		t.Fatal(err)
 	}
 	if got := nodetest.Await(t, client); got.GetStatus() != pb.Transfer_COMPLETED || got.GetProgress().GetRestarts() != 0 {

@@ -5,8 +5,6 @@ package systemtest
 import (
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/internal/faulttest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
@@ -34,13 +32,13 @@ func TestTransferStaysAtItsServer(t *testing.T) {
 	})
 	t.Run("create", func(t *testing.T) {
 		t.Setenv("AWS_ENDPOINT_URL", private.Endpoint)
-		_, err := nodetest.RPC(startNode(t, cfg)).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+		_, err := nodetest.RPC(startNode(t, cfg)).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 			Transfer: &pb.Transfer{
 				Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "s3://bucket/key"},
 				ObjectHeaders: []*pb.Header{{Name: "x-amz-storage-class", Value: "GLACIER_IR"}},
 			},
 			Start: new(false),
-		}))
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +46,7 @@ func TestTransferStaysAtItsServer(t *testing.T) {
 	t.Run("go on", func(t *testing.T) {
 		t.Setenv("AWS_ENDPOINT_URL", other.Endpoint)
 		client := nodetest.RPC(startNode(t, cfg))
-		if _, err := client.StartTransfer(t.Context(), connect.NewRequest(&pb.StartTransferRequest{Id: "t1"})); err != nil {
+		if _, err := client.StartTransfer(t.Context(), &pb.StartTransferRequest{Id: "t1"}); err != nil {
 			t.Fatal(err)
 		}
 		if got := nodetest.Await(t, client); got.GetStatus() != pb.Transfer_COMPLETED {

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/speedtest"
 	"godwit/node"
+	"godwit/node/api/rpctest"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/ftp/ftptest"
@@ -48,10 +48,10 @@ func TestTakeoverOfFileServers(t *testing.T) {
 			dest := filepath.Join(t.TempDir(), "f")
 			other := nodetest.StartHost(t, dir)
 			ours := mustAttach(t, dir)
-			_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+			_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 				Id: "t1", Source: &pb.Endpoint{Url: url}, Destination: &pb.Endpoint{Url: "file://" + dest}, LimitRate: 16 << 20,
 				Headers: []*pb.Header{{Name: "Authorization", Value: "Basic " + login}}, Network: &pb.Network{HostKey: ssh.FingerprintSHA256(secure.HostKey)},
-			}}))
+			}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -77,15 +77,18 @@ func TestTakeoverOfFileServers(t *testing.T) {
 // untilStored watches the transfer until size bytes are stored.
 func untilStored(t *testing.T, a *node.Attachment, size int64) {
 	t.Helper()
-	stream, err := nodetest.Attached(a).WatchTransfers(t.Context(), connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
+	stream, err := nodetest.Attached(a).WatchTransfers(t.Context(), &pb.WatchTransfersRequest{Ids: []string{"t1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stream.Close()
-	for stream.Receive() {
-		if stream.Msg().GetTransfer().GetProgress().GetBytesDone() >= size {
+	for response, err := range rpctest.Messages(stream) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if response.GetTransfer().GetProgress().GetBytesDone() >= size {
 			return
 		}
 	}
-	t.Fatal(stream.Err())
+	t.Fatal("the transfer ended before the bytes were stored")
 }

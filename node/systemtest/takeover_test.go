@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
@@ -21,9 +19,9 @@ func TestTakeoverFromAKilledProcess(t *testing.T) {
 	dest := filepath.Join(t.TempDir(), "f")
 	other := nodetest.StartHost(t, dir)
 	ours := mustAttach(t, dir)
-	_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
-	}))
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/node/api/rpctest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -64,12 +64,12 @@ func TestTraceOverATakeover(t *testing.T) {
 	dest := filepath.Join(t.TempDir(), "f")
 	other := nodetest.StartHost(t, dir)
 	ours := mustAttach(t, dir)
-	req := connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	req := &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f?token=SECRET")}, Destination: &pb.Endpoint{Url: "file://" + dest},
 		Headers: []*pb.Header{{Name: "Authorization", Value: "SECRET"}},
-	}})
-	req.Header().Set("Traceparent", "00-"+trace+"-"+caller+"-01")
-	if _, err := nodetest.Attached(ours).CreateTransfer(t.Context(), req); err != nil {
+	}}
+	ctx := rpctest.WithHeader(t.Context(), "Traceparent", "00-"+trace+"-"+caller+"-01")
+	if _, err := nodetest.Attached(ours).CreateTransfer(ctx, req); err != nil {
 		t.Fatal(err)
 	}
 	untilStored(t, ours, 1)
@@ -109,21 +109,21 @@ func TestWebhookCarriesTheTrace(t *testing.T) {
 			origin := webtest.New(t, webtest.Options{Seed: 6, Size: 1000})
 			dir := t.TempDir()
 			n := startNode(t, config.Config{FileRoots: []string{dir}, EgressAllow: []string{"127.0.0.0/8"}})
-			groups := godwitv1connect.NewCompletionServiceClient(http.DefaultClient, "http://"+n.Addr())
-			_, err := groups.CreateCompletionGroup(t.Context(), connect.NewRequest(&pb.CreateCompletionGroupRequest{
+			groups := godwitv1connect.NewCompletionServiceClient(rpctest.Client(http.DefaultClient, "http://"+n.Addr()))
+			_, err := groups.CreateCompletionGroup(t.Context(), &pb.CreateCompletionGroupRequest{
 				CompletionGroup: &pb.CompletionGroup{Id: "g", Webhook: &pb.Webhook{Url: receiver.URL}},
-			}))
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			req := connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+			req := &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 				Id: "t1", CompletionGroup: "g", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dir + "/f"},
-			}})
-			req.Header().Set("Traceparent", traceparent)
-			if _, err := nodetest.RPC(n).CreateTransfer(t.Context(), req); err != nil {
+			}}
+			ctx := rpctest.WithHeader(t.Context(), "Traceparent", traceparent)
+			if _, err := nodetest.RPC(n).CreateTransfer(ctx, req); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := groups.EnableCompletionGroup(t.Context(), connect.NewRequest(&pb.EnableCompletionGroupRequest{Id: "g"})); err != nil {
+			if _, err := groups.EnableCompletionGroup(t.Context(), &pb.EnableCompletionGroupRequest{Id: "g"}); err != nil {
 				t.Fatal(err)
 			}
 			if sent := <-got; sent != want {

@@ -379,7 +379,7 @@ func TestWarmSetRefuses(t *testing.T) {
 		}}
 		change(set)
 		_, err := p.c.CreateWarmSet(p.ctx, set)
-		if e := (*client.Error)(nil); !errors.As(err, &e) || e.Field != field {
+		if e, ok := errors.AsType[*client.Error](err); !ok || e.Field != field {
 			t.Errorf("CreateWarmSet: %+v, want an error in the field %s", err, field)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"godwit/internal/speedtest"
 	"godwit/node/api/apigate"
@@ -48,7 +48,7 @@ func TestGetKeepsTheNameThatTheNodeCannotLookUp_Long(t *testing.T) {
 					return
 				}
 				refusal, _ := apigate.Failure(errcode.Errorf(errcode.ShuttingDown, "node cannot connect"))
-				connect.NewErrorWriter().Write(w, r, refusal)
+				connecthttp.NewErrorWriter().Write(w, r, refusal)
 			}))
 			defer node.Close()
 			code, out := get(t, append(tc.urls, "--server", node.URL, root+"/")...)

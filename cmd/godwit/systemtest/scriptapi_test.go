@@ -7,11 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/apitest"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -40,13 +41,8 @@ func scriptAPI(nodes *scriptNodes) (url string, stop func()) {
 		s.ByID[t.GetId()] = t
 		s.order = append(s.order, t.GetId())
 	}
-	handler := http.NewServeMux()
-	handler.Handle(godwitv1connect.NewTransferServiceHandler(s))
-	handler.Handle(godwitv1connect.NewClusterServiceHandler(nodes))
 	sets := newScriptSets()
-	handler.Handle(godwitv1connect.NewCompletionServiceHandler(sets))
-	handler.Handle(godwitv1connect.NewGroupServiceHandler(sets))
-	handler.Handle(godwitv1connect.NewTaskServiceHandler(sets))
+	handler := rpctest.Handler(s, nodes, sets)
 	handler.HandleFunc("GET /readyz", nodes.serveReady)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if token := r.Header.Get("Authorization"); token != "" && token != "Bearer sesame" {
@@ -58,29 +54,29 @@ func scriptAPI(nodes *scriptNodes) (url string, stop func()) {
 	return server.URL, server.Close
 }
 
-func (s *scriptTransfers) GetTransfer(_ context.Context, r *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	if t := s.ByID[r.Msg.GetId()]; t != nil {
-		return connect.NewResponse(t), nil
+func (s *scriptTransfers) GetTransfer(_ context.Context, r *pb.GetTransferRequest) (*pb.Transfer, error) {
+	if t := s.ByID[r.GetId()]; t != nil {
+		return t, nil
 	}
 	return nil, apitest.Refusal(connect.CodeNotFound, "transfer.not_found")
 }
 
 // ListTransfers returns two transfers per page, regardless of the request.
-func (s *scriptTransfers) ListTransfers(_ context.Context, r *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
+func (s *scriptTransfers) ListTransfers(_ context.Context, r *pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
 	page := &pb.ListTransfersResponse{}
-	passed := r.Msg.GetPageToken() == ""
+	passed := r.GetPageToken() == ""
 	for _, id := range s.order {
 		t := s.ByID[id]
 		if len(page.GetTransfers()) == 2 {
 			page.NextPageToken = page.GetTransfers()[1].GetId()
 			break
 		}
-		if passed && matches(t, r.Msg.GetStatuses()) && (t.GetAcknowledgeTime() == nil || !r.Msg.GetUnacknowledged()) {
+		if passed && matches(t, r.GetStatuses()) && (t.GetAcknowledgeTime() == nil || !r.GetUnacknowledged()) {
 			page.Transfers = append(page.Transfers, t)
 		}
-		passed = passed || id == r.Msg.GetPageToken()
+		passed = passed || id == r.GetPageToken()
 	}
-	return connect.NewResponse(page), nil
+	return page, nil
 }
 
 func matches(t *pb.Transfer, statuses []pb.Transfer_Status) bool {
@@ -92,44 +88,44 @@ func matches(t *pb.Transfer, statuses []pb.Transfer_Status) bool {
 	return len(statuses) == 0
 }
 
-func (s *scriptTransfers) UpdateTransfer(_ context.Context, r *connect.Request[pb.UpdateTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	t := s.ByID[r.Msg.GetId()]
-	t.LimitRate = r.Msg.GetLimitRate()
-	if r.Msg.Group != nil {
-		t.Group = r.Msg.GetGroup()
+func (s *scriptTransfers) UpdateTransfer(_ context.Context, r *pb.UpdateTransferRequest) (*pb.Transfer, error) {
+	t := s.ByID[r.GetId()]
+	t.LimitRate = r.GetLimitRate()
+	if r.Group != nil {
+		t.Group = r.GetGroup()
 	}
-	if r.Msg.CompletionGroup != nil {
-		t.CompletionGroup = r.Msg.GetCompletionGroup()
+	if r.CompletionGroup != nil {
+		t.CompletionGroup = r.GetCompletionGroup()
 	}
-	return connect.NewResponse(t), nil
+	return t, nil
 }
 
-func (s *scriptTransfers) AcknowledgeTransfer(_ context.Context, r *connect.Request[pb.AcknowledgeTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	t := s.ByID[r.Msg.GetId()]
+func (s *scriptTransfers) AcknowledgeTransfer(_ context.Context, r *pb.AcknowledgeTransferRequest) (*pb.Transfer, error) {
+	t := s.ByID[r.GetId()]
 	if !client.Terminal(t.GetStatus()) {
 		return nil, apitest.Refusal(connect.CodeFailedPrecondition, "state.conflict")
 	}
 	t.AcknowledgeTime = timestamppb.New(time.Unix(1_800_000_000, 0))
-	return connect.NewResponse(t), nil
+	return t, nil
 }
 
-func (s *scriptTransfers) DeleteTransfer(_ context.Context, r *connect.Request[pb.DeleteTransferRequest]) (*connect.Response[pb.DeleteTransferResponse], error) {
-	if _, ok := s.ByID[r.Msg.GetId()]; !ok {
+func (s *scriptTransfers) DeleteTransfer(_ context.Context, r *pb.DeleteTransferRequest) (*pb.DeleteTransferResponse, error) {
+	if _, ok := s.ByID[r.GetId()]; !ok {
 		return nil, apitest.Refusal(connect.CodeNotFound, "transfer.not_found")
 	}
-	delete(s.ByID, r.Msg.GetId())
-	s.order = slices.DeleteFunc(s.order, func(id string) bool { return id == r.Msg.GetId() })
-	return connect.NewResponse(&pb.DeleteTransferResponse{}), nil
+	delete(s.ByID, r.GetId())
+	s.order = slices.DeleteFunc(s.order, func(id string) bool { return id == r.GetId() })
+	return &pb.DeleteTransferResponse{}, nil
 }
 
-func (s *scriptTransfers) ExplainTransfer(_ context.Context, r *connect.Request[pb.ExplainTransferRequest]) (*connect.Response[pb.ExplainTransferResponse], error) {
-	return connect.NewResponse(&pb.ExplainTransferResponse{Transfer: s.ByID[r.Msg.GetId()], Reasons: []string{"You paused it."}}), nil
+func (s *scriptTransfers) ExplainTransfer(_ context.Context, r *pb.ExplainTransferRequest) (*pb.ExplainTransferResponse, error) {
+	return &pb.ExplainTransferResponse{Transfer: s.ByID[r.GetId()], Reasons: []string{"You paused it."}}, nil
 }
 
 // WatchTransfers returns only when all named transfers have ended.
-func (s *scriptTransfers) WatchTransfers(ctx context.Context, r *connect.Request[pb.WatchTransfersRequest], out *connect.ServerStream[pb.WatchTransfersResponse]) error {
+func (s *scriptTransfers) WatchTransfers(ctx context.Context, r *pb.WatchTransfersRequest, out godwitv1connect.TransferServiceWatchTransfersServerStream) error {
 	wait := false
-	for _, id := range r.Msg.GetIds() {
+	for _, id := range r.GetIds() {
 		t := s.ByID[id]
 		if t == nil {
 			return apitest.Refusal(connect.CodeNotFound, "transfer.not_found")

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"godwit/cmd/godwit/internal/apitest"
@@ -38,51 +38,51 @@ func newScriptNodes() *scriptNodes {
 	}}
 }
 
-func (s *scriptNodes) ListNodes(context.Context, *connect.Request[pb.ListNodesRequest]) (*connect.Response[pb.ListNodesResponse], error) {
+func (s *scriptNodes) ListNodes(context.Context, *pb.ListNodesRequest) (*pb.ListNodesResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return connect.NewResponse(&pb.ListNodesResponse{Nodes: s.members, DeadNodes: []*pb.Node{{Name: "n4", State: pb.Node_DEAD}}}), nil
+	return &pb.ListNodesResponse{Nodes: s.members, DeadNodes: []*pb.Node{{Name: "n4", State: pb.Node_DEAD}}}, nil
 }
 
-func (s *scriptNodes) GetNode(_ context.Context, r *connect.Request[pb.GetNodeRequest]) (*connect.Response[pb.Node], error) {
-	return s.change(r.Msg.GetName(), func(*pb.Node) {})
+func (s *scriptNodes) GetNode(_ context.Context, r *pb.GetNodeRequest) (*pb.Node, error) {
+	return s.change(r.GetName(), func(*pb.Node) {})
 }
 
-func (s *scriptNodes) DrainNode(ctx context.Context, r *connect.Request[pb.DrainNodeRequest]) (*connect.Response[pb.Node], error) {
-	answer, err := s.change(r.Msg.GetName(), func(n *pb.Node) {
+func (s *scriptNodes) DrainNode(ctx context.Context, r *pb.DrainNodeRequest) (*pb.Node, error) {
+	answer, err := s.change(r.GetName(), func(n *pb.Node) {
 		n.State = pb.Node_DRAINING
 		if n.GetName() == "n1" {
 			n.Shards = 0
 			n.Transfers = &pb.NodeTransfers{}
 		}
 	})
-	if err != nil || r.Msg.GetName() == "n1" {
+	if err != nil || r.GetName() == "n1" {
 		return answer, err
 	}
-	s.began <- r.Msg.GetName()
+	s.began <- r.GetName()
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
 
-func (s *scriptNodes) CordonNode(_ context.Context, r *connect.Request[pb.CordonNodeRequest]) (*connect.Response[pb.Node], error) {
+func (s *scriptNodes) CordonNode(_ context.Context, r *pb.CordonNodeRequest) (*pb.Node, error) {
 	yes := true
-	return s.change(r.Msg.GetName(), func(n *pb.Node) { n.Cordoned = &yes })
+	return s.change(r.GetName(), func(n *pb.Node) { n.Cordoned = &yes })
 }
 
-func (s *scriptNodes) UncordonNode(_ context.Context, r *connect.Request[pb.UncordonNodeRequest]) (*connect.Response[pb.Node], error) {
-	return s.change(r.Msg.GetName(), func(n *pb.Node) {
+func (s *scriptNodes) UncordonNode(_ context.Context, r *pb.UncordonNodeRequest) (*pb.Node, error) {
+	return s.change(r.GetName(), func(n *pb.Node) {
 		n.Cordoned = nil
 		n.State = pb.Node_ALIVE
 	})
 }
 
-func (s *scriptNodes) change(name string, with func(*pb.Node)) (*connect.Response[pb.Node], error) {
+func (s *scriptNodes) change(name string, with func(*pb.Node)) (*pb.Node, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, n := range s.members {
 		if n.GetName() == name {
 			with(n)
-			return connect.NewResponse(n), nil
+			return n, nil
 		}
 	}
 	return nil, apitest.Refusal(connect.CodeNotFound, "node.not_found")

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -75,87 +75,87 @@ func scriptFind[T interface{ comparable }](s *scriptSets, all []T, is func(T) bo
 	return zero, apitest.Refusal(connect.CodeNotFound, none)
 }
 
-func (s *scriptSets) group(name string, change func(*pb.Group)) (*connect.Response[pb.Group], error) {
+func (s *scriptSets) group(name string, change func(*pb.Group)) (*pb.Group, error) {
 	g, err := scriptFind(s, s.groups, func(g *pb.Group) bool { return g.GetName() == name }, "group.not_found", change)
 	return scriptAnswer(g, err)
 }
 
-func (s *scriptSets) completion(id string, change func(*pb.CompletionGroup)) (*connect.Response[pb.CompletionGroup], error) {
+func (s *scriptSets) completion(id string, change func(*pb.CompletionGroup)) (*pb.CompletionGroup, error) {
 	g, err := scriptFind(s, s.completions, func(g *pb.CompletionGroup) bool { return g.GetId() == id }, "completion.not_found", change)
 	return scriptAnswer(g, err)
 }
 
-func (s *scriptSets) task(id string, change func(*pb.Task)) (*connect.Response[pb.Task], error) {
+func (s *scriptSets) task(id string, change func(*pb.Task)) (*pb.Task, error) {
 	t, err := scriptFind(s, s.tasks, func(t *pb.Task) bool { return t.GetId() == id }, "task.not_found", change)
 	return scriptAnswer(t, err)
 }
 
-func scriptAnswer[T any](m *T, err error) (*connect.Response[T], error) {
+func scriptAnswer[T any](m *T, err error) (*T, error) {
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(m), nil
+	return m, nil
 }
 
-func (s *scriptSets) CreateGroup(_ context.Context, r *connect.Request[pb.CreateGroupRequest]) (*connect.Response[pb.Group], error) {
+func (s *scriptSets) CreateGroup(_ context.Context, r *pb.CreateGroupRequest) (*pb.Group, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r.Msg.GetGroup().GetBehavior() == 0 {
-		r.Msg.Group.Behavior = pb.Group_PARALLEL
+	if r.GetGroup().GetBehavior() == 0 {
+		r.Group.Behavior = pb.Group_PARALLEL
 	}
-	s.groups = append(s.groups, r.Msg.GetGroup())
-	return connect.NewResponse(r.Msg.GetGroup()), nil
+	s.groups = append(s.groups, r.GetGroup())
+	return r.GetGroup(), nil
 }
 
-func (s *scriptSets) GetGroup(_ context.Context, r *connect.Request[pb.GetGroupRequest]) (*connect.Response[pb.Group], error) {
-	return s.group(r.Msg.GetName(), func(*pb.Group) {})
+func (s *scriptSets) GetGroup(_ context.Context, r *pb.GetGroupRequest) (*pb.Group, error) {
+	return s.group(r.GetName(), func(*pb.Group) {})
 }
 
-func (s *scriptSets) ListGroups(context.Context, *connect.Request[pb.ListGroupsRequest]) (*connect.Response[pb.ListGroupsResponse], error) {
+func (s *scriptSets) ListGroups(context.Context, *pb.ListGroupsRequest) (*pb.ListGroupsResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return connect.NewResponse(&pb.ListGroupsResponse{Groups: s.groups}), nil
+	return &pb.ListGroupsResponse{Groups: s.groups}, nil
 }
 
-func (s *scriptSets) UpdateGroup(_ context.Context, r *connect.Request[pb.UpdateGroupRequest]) (*connect.Response[pb.Group], error) {
-	return s.group(r.Msg.GetName(), func(g *pb.Group) {
-		if b := r.Msg.GetBehavior(); b != 0 {
+func (s *scriptSets) UpdateGroup(_ context.Context, r *pb.UpdateGroupRequest) (*pb.Group, error) {
+	return s.group(r.GetName(), func(g *pb.Group) {
+		if b := r.GetBehavior(); b != 0 {
 			g.Behavior = b
 		}
-		if r.Msg.Limit != nil {
-			g.Limit = r.Msg.GetLimit()
+		if r.Limit != nil {
+			g.Limit = r.GetLimit()
 		}
-		if r.Msg.StrictOrder != nil {
-			g.StrictOrder = r.Msg.GetStrictOrder()
+		if r.StrictOrder != nil {
+			g.StrictOrder = r.GetStrictOrder()
 		}
 	})
 }
 
-func (s *scriptSets) DeleteGroup(_ context.Context, r *connect.Request[pb.DeleteGroupRequest]) (*connect.Response[pb.DeleteGroupResponse], error) {
-	_, err := s.group(r.Msg.GetName(), func(*pb.Group) {})
+func (s *scriptSets) DeleteGroup(_ context.Context, r *pb.DeleteGroupRequest) (*pb.DeleteGroupResponse, error) {
+	_, err := s.group(r.GetName(), func(*pb.Group) {})
 	return scriptAnswer(&pb.DeleteGroupResponse{}, err)
 }
 
-func (s *scriptSets) PauseGroup(_ context.Context, r *connect.Request[pb.PauseGroupRequest]) (*connect.Response[pb.Group], error) {
-	return s.group(r.Msg.GetName(), func(g *pb.Group) { g.Paused = true })
+func (s *scriptSets) PauseGroup(_ context.Context, r *pb.PauseGroupRequest) (*pb.Group, error) {
+	return s.group(r.GetName(), func(g *pb.Group) { g.Paused = true })
 }
 
-func (s *scriptSets) ResumeGroup(_ context.Context, r *connect.Request[pb.ResumeGroupRequest]) (*connect.Response[pb.Group], error) {
-	return s.group(r.Msg.GetName(), func(g *pb.Group) { g.Paused = false })
+func (s *scriptSets) ResumeGroup(_ context.Context, r *pb.ResumeGroupRequest) (*pb.Group, error) {
+	return s.group(r.GetName(), func(g *pb.Group) { g.Paused = false })
 }
 
 // MoveTransfer moves nothing. It stores the fields of the request as the group's member order.
-func (s *scriptSets) MoveTransfer(_ context.Context, r *connect.Request[pb.MoveTransferRequest]) (*connect.Response[pb.Group], error) {
-	return s.group(r.Msg.GetName(), func(g *pb.Group) {
-		g.Members.Order = []string{r.Msg.GetId(), r.Msg.GetWhere().String(), r.Msg.GetOther()}
+func (s *scriptSets) MoveTransfer(_ context.Context, r *pb.MoveTransferRequest) (*pb.Group, error) {
+	return s.group(r.GetName(), func(g *pb.Group) {
+		g.Members.Order = []string{r.GetId(), r.GetWhere().String(), r.GetOther()}
 	})
 }
 
 // CreateCompletionGroup generates a secret for a webhook that has none, and returns it in the first
 // response only.
-func (s *scriptSets) CreateCompletionGroup(_ context.Context, r *connect.Request[pb.CreateCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	g := r.Msg.GetCompletionGroup()
-	if old, err := s.completion(g.GetId(), func(*pb.CompletionGroup) {}); err == nil && !(r.Msg.GetAgain() && old.Msg.GetStatus() == pb.CompletionGroup_DONE) {
+func (s *scriptSets) CreateCompletionGroup(_ context.Context, r *pb.CreateCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	g := r.GetCompletionGroup()
+	if old, err := s.completion(g.GetId(), func(*pb.CompletionGroup) {}); err == nil && !(r.GetAgain() && old.GetStatus() == pb.CompletionGroup_DONE) {
 		return old, nil
 	}
 	s.mu.Lock()
@@ -175,82 +175,82 @@ func (s *scriptSets) CreateCompletionGroup(_ context.Context, r *connect.Request
 	s.mu.Lock()
 	s.completions = append(s.completions, g)
 	s.mu.Unlock()
-	return connect.NewResponse(answer), nil
+	return answer, nil
 }
 
-func (s *scriptSets) GetCompletionGroup(_ context.Context, r *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return s.completion(r.Msg.GetId(), func(*pb.CompletionGroup) {})
+func (s *scriptSets) GetCompletionGroup(_ context.Context, r *pb.GetCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return s.completion(r.GetId(), func(*pb.CompletionGroup) {})
 }
 
-func (s *scriptSets) ListCompletionGroups(_ context.Context, r *connect.Request[pb.ListCompletionGroupsRequest]) (*connect.Response[pb.ListCompletionGroupsResponse], error) {
+func (s *scriptSets) ListCompletionGroups(_ context.Context, r *pb.ListCompletionGroupsRequest) (*pb.ListCompletionGroupsResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := &pb.ListCompletionGroupsResponse{}
 	for _, g := range s.completions {
-		if st := r.Msg.GetStatuses(); len(st) == 0 || st[0] == g.GetStatus() {
+		if st := r.GetStatuses(); len(st) == 0 || st[0] == g.GetStatus() {
 			list.CompletionGroups = append(list.CompletionGroups, g)
 		}
 	}
-	return connect.NewResponse(list), nil
+	return list, nil
 }
 
-func (s *scriptSets) AddTransfers(_ context.Context, r *connect.Request[pb.AddTransfersRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return s.completion(r.Msg.GetId(), func(g *pb.CompletionGroup) { g.Members.Total += int32(len(r.Msg.GetTransfers())) })
+func (s *scriptSets) AddTransfers(_ context.Context, r *pb.AddTransfersRequest) (*pb.CompletionGroup, error) {
+	return s.completion(r.GetId(), func(g *pb.CompletionGroup) { g.Members.Total += int32(len(r.GetTransfers())) })
 }
 
-func (s *scriptSets) EnableCompletionGroup(_ context.Context, r *connect.Request[pb.EnableCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return s.completion(r.Msg.GetId(), func(g *pb.CompletionGroup) {
+func (s *scriptSets) EnableCompletionGroup(_ context.Context, r *pb.EnableCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	return s.completion(r.GetId(), func(g *pb.CompletionGroup) {
 		g.Enabled = true
 		g.Status = pb.CompletionGroup_ENABLED
 	})
 }
 
-func (s *scriptSets) RetryCompletionGroup(_ context.Context, r *connect.Request[pb.RetryCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	_, err := s.completion(r.Msg.GetId(), func(*pb.CompletionGroup) {})
-	return scriptAnswer(&pb.CompletionGroup{Id: "again", Parent: r.Msg.GetId(), Status: pb.CompletionGroup_ENABLED}, err)
+func (s *scriptSets) RetryCompletionGroup(_ context.Context, r *pb.RetryCompletionGroupRequest) (*pb.CompletionGroup, error) {
+	_, err := s.completion(r.GetId(), func(*pb.CompletionGroup) {})
+	return scriptAnswer(&pb.CompletionGroup{Id: "again", Parent: r.GetId(), Status: pb.CompletionGroup_ENABLED}, err)
 }
 
-func (s *scriptSets) DeleteCompletionGroup(_ context.Context, r *connect.Request[pb.DeleteCompletionGroupRequest]) (*connect.Response[pb.DeleteCompletionGroupResponse], error) {
-	_, err := s.completion(r.Msg.GetId(), func(*pb.CompletionGroup) {})
+func (s *scriptSets) DeleteCompletionGroup(_ context.Context, r *pb.DeleteCompletionGroupRequest) (*pb.DeleteCompletionGroupResponse, error) {
+	_, err := s.completion(r.GetId(), func(*pb.CompletionGroup) {})
 	return scriptAnswer(&pb.DeleteCompletionGroupResponse{}, err)
 }
 
-func (s *scriptSets) GetTask(_ context.Context, r *connect.Request[pb.GetTaskRequest]) (*connect.Response[pb.Task], error) {
-	return s.task(r.Msg.GetId(), func(*pb.Task) {})
+func (s *scriptSets) GetTask(_ context.Context, r *pb.GetTaskRequest) (*pb.Task, error) {
+	return s.task(r.GetId(), func(*pb.Task) {})
 }
 
-func (s *scriptSets) ListTasks(_ context.Context, r *connect.Request[pb.ListTasksRequest]) (*connect.Response[pb.ListTasksResponse], error) {
+func (s *scriptSets) ListTasks(_ context.Context, r *pb.ListTasksRequest) (*pb.ListTasksResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := &pb.ListTasksResponse{}
 	for _, t := range s.tasks {
-		if st := r.Msg.GetStatuses(); len(st) == 0 || st[0] == t.GetStatus() {
+		if st := r.GetStatuses(); len(st) == 0 || st[0] == t.GetStatus() {
 			list.Tasks = append(list.Tasks, t)
 		}
 	}
-	return connect.NewResponse(list), nil
+	return list, nil
 }
 
-func (s *scriptSets) RedeliverTask(_ context.Context, r *connect.Request[pb.RedeliverTaskRequest]) (*connect.Response[pb.Task], error) {
-	return s.task(r.Msg.GetId(), func(t *pb.Task) {
+func (s *scriptSets) RedeliverTask(_ context.Context, r *pb.RedeliverTaskRequest) (*pb.Task, error) {
+	return s.task(r.GetId(), func(t *pb.Task) {
 		t.Status = pb.Task_PENDING
 		t.Error = nil
 	})
 }
 
-func (s *scriptSets) UpdateTask(_ context.Context, r *connect.Request[pb.UpdateTaskRequest]) (*connect.Response[pb.Task], error) {
-	return s.task(r.Msg.GetId(), func(t *pb.Task) {
+func (s *scriptSets) UpdateTask(_ context.Context, r *pb.UpdateTaskRequest) (*pb.Task, error) {
+	return s.task(r.GetId(), func(t *pb.Task) {
 		t.Status = pb.Task_PENDING
 		t.Error = nil
-		t.Target = fmt.Sprint(r.Msg.GetWebhook().GetUrl(), r.Msg.GetWebhook().GetHeaders())
+		t.Target = fmt.Sprint(r.GetWebhook().GetUrl(), r.GetWebhook().GetHeaders())
 	})
 }
 
-func (s *scriptSets) CancelTask(_ context.Context, r *connect.Request[pb.CancelTaskRequest]) (*connect.Response[pb.Task], error) {
-	return s.task(r.Msg.GetId(), func(t *pb.Task) { t.Status = pb.Task_DEAD_LETTER })
+func (s *scriptSets) CancelTask(_ context.Context, r *pb.CancelTaskRequest) (*pb.Task, error) {
+	return s.task(r.GetId(), func(t *pb.Task) { t.Status = pb.Task_DEAD_LETTER })
 }
 
-func (s *scriptSets) DeleteTask(_ context.Context, r *connect.Request[pb.DeleteTaskRequest]) (*connect.Response[pb.DeleteTaskResponse], error) {
-	_, err := s.task(r.Msg.GetId(), func(*pb.Task) {})
+func (s *scriptSets) DeleteTask(_ context.Context, r *pb.DeleteTaskRequest) (*pb.DeleteTaskResponse, error) {
+	_, err := s.task(r.GetId(), func(*pb.Task) {})
 	return scriptAnswer(&pb.DeleteTaskResponse{}, err)
 }

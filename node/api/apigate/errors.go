@@ -7,7 +7,9 @@ import (
 	"net/http"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 
 	"godwit/node/api/audit"
 	"godwit/node/api/translate"
@@ -20,20 +22,20 @@ import (
 // for unary calls (0 lets Connect choose). Only the code, the field and the message are sent, never
 // the text of causes.
 func Failure(err error) (*connect.Error, int) {
-	var known *errcode.Error
+	known, isKnown := errors.AsType[*errcode.Error](err)
 	switch {
-	case errors.As(err, &known):
+	case isKnown:
 	case errors.Is(err, context.DeadlineExceeded):
-		return connect.NewError(connect.CodeDeadlineExceeded, errors.New("request deadline exceeded")), 0
+		return connect.NewError(connect.CodeDeadlineExceeded, "request deadline exceeded"), 0
 	case errors.Is(err, context.Canceled):
-		return connect.NewError(connect.CodeCanceled, errors.New("request canceled")), 0
+		return connect.NewError(connect.CodeCanceled, "request canceled"), 0
 	default:
 		known = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 	}
 	// Clients that do not decode the details read the code from the start of the message.
-	out := connect.NewError(connectCode(known.Code), errors.New(string(known.Code)+": "+chars.EscapeInvalid(withSubject(known))))
-	if detail, detailErr := connect.NewErrorDetail(translate.ErrorMessage(known)); detailErr == nil {
-		out.AddDetail(detail)
+	out := connect.NewError(connectCode(known.Code), string(known.Code)+": "+chars.EscapeInvalid(withSubject(known)))
+	if detail, detailErr := connectproto.NewErrorDetail(translate.ErrorMessage(known)); detailErr == nil {
+		out = out.WithDetail(detail)
 	}
 	return out, known.Code.Info().HTTP
 }
@@ -86,5 +88,5 @@ func Refuse(w http.ResponseWriter, r *http.Request, status int, e *errcode.Error
 	// The client may still be sending the body of the rejected request.
 	w.Header().Set("Connection", "close")
 	// The write fails only if the client is gone.
-	_ = connect.NewErrorWriter().Write(&statusWriter{ResponseWriter: w, status: status}, r, out)
+	_ = connecthttp.NewErrorWriter().Write(&statusWriter{ResponseWriter: w, status: status}, r, out)
 }

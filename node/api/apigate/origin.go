@@ -56,9 +56,11 @@ func EndAfterChunks(next http.Handler) http.Handler {
 
 // WhenStarted rejects calls until the node has started.
 func WhenStarted(started func() error, next http.Handler) http.Handler {
+	if started == nil {
+		return next
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var e *errcode.Error
-		if started != nil && errors.As(started(), &e) {
+		if e, ok := errors.AsType[*errcode.Error](started()); ok {
 			Refuse(w, r, e.Code.Info().HTTP, e)
 			return
 		}

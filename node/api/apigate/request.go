@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"godwit/internal/apirevision"
 	"godwit/node/api/translate"
 	"godwit/transfer/errcode"
 )
@@ -57,6 +59,14 @@ var framings = map[string]framing{
 	"application/grpc-web+json":  {json: true, enveloped: true},
 }
 
+// AnnounceRevision adds the API revision to every response of next.
+func AnnounceRevision(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(apirevision.Header, strconv.Itoa(apirevision.Current))
+		next.ServeHTTP(w, r)
+	})
+}
+
 // CheckRequest rejects calls whose headers do not match the API description. It runs before the protocol handler, which
 // would ignore some errors and report others unclearly.
 func CheckRequest(next http.Handler) http.Handler {
@@ -86,8 +96,8 @@ func CheckRequest(next http.Handler) http.Handler {
 // ReadBody reads and decodes the body of a call that has passed [CheckRequest] and [Guard.Authorize]. A large request
 // counts against the budget until next returns.
 //
-// The protocol handler would copy the body, and cannot report decoding errors in the API's format. So next receives an
-// empty message, which [Interceptor] fills with the decoded one.
+// The protocol handler would copy the body, and cannot report decoding errors in the API's format. So next receives
+// no body, and [Intercept] hands the decoded message to the method.
 func (b *Budget) ReadBody(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		method := methodOf(r.URL.Path)
@@ -112,8 +122,7 @@ func (b *Budget) ReadBody(next http.Handler) http.Handler {
 			stop := b.moveIfSlow(r.Context(), held)
 			defer stop()
 			r = r.WithContext(context.WithValue(r.Context(), decodedKey{}, message))
-			r.Body = io.NopCloser(bytes.NewReader(frame.emptyMessage()))
-			r.ContentLength = -1
+			r.Body = http.NoBody
 			WithStatus(next, w, r)
 		case errors.Is(e.Err, os.ErrDeadlineExceeded):
 			Refuse(w, r, http.StatusRequestTimeout, e)
@@ -128,10 +137,14 @@ func mediaType(r *http.Request) (framing, *errcode.Error) {
 	media, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	frame, known := framings[media]
 	charset := params["charset"]
+	revision := params[apirevision.Parameter]
 	delete(params, "charset")
+	delete(params, apirevision.Parameter)
 	switch {
 	case err != nil || !known || len(params) > 0:
 		return frame, errcode.Errorf(errcode.MediaType, "content type must be application/json or a Connect or gRPC type")
+	case apirevision.Parse(revision) > apirevision.Current:
+		return frame, errcode.Errorf(errcode.MediaType, "request needs a later API revision than %d; upgrade the server", apirevision.Current)
 	case charset != "" && !strings.EqualFold(charset, "utf-8"):
 		return frame, errcode.Errorf(errcode.MediaType, "charset must be UTF-8")
 	case !isIdentity(r.Header.Values("Content-Encoding")):
@@ -179,7 +192,7 @@ func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoref
 		_, _ = io.Copy(io.Discard, source) // a client that is still sending may miss the response
 		return nil, e
 	}
-	if errors.As(err, new(*http.MaxBytesError)) {
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return nil, errcode.Errorf(errcode.TooLarge, "request exceeds %d bytes", limit)
 	}
 	return nil, &errcode.Error{Code: errcode.JSON, Message: "request body was truncated or timed out", Err: err}
@@ -208,17 +221,6 @@ func (f framing) decode(ctx context.Context, body []byte, md protoreflect.Messag
 	messageType, _ := protoregistry.GlobalTypes.FindMessageByName(md.FullName()) // registered together with md
 	message := messageType.New().Interface()
 	return message, decode(body, message)
-}
-
-// emptyMessage returns a body that contains a message without fields.
-func (f framing) emptyMessage() (body []byte) {
-	if f.json {
-		body = []byte("{}")
-	}
-	if f.enveloped {
-		return append([]byte{0, 0, 0, 0, byte(len(body))}, body...)
-	}
-	return body
 }
 
 // unwrap extracts the message from a body that must contain exactly one envelope.

@@ -261,8 +261,8 @@ func (r Rules) checkWebhook(url string) *errcode.Error {
 	if err == nil {
 		return nil
 	}
-	var e *errcode.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok {
 		e = errcode.Errorf(errcode.Egress, "destination address is not allowed on this node")
 	}
 	named := *e

@@ -3604,7 +3604,6 @@ components:
           description: Lower-case hex.
           type: string
         sha384:
-          description: With this field, also set Transfer.digest to "sha384". A server that does not know this field then refuses the request instead of leaving the content unchecked.
           type: string
         sha512:
           description: Declared checksums in lower-case hex, which are compared with the content. At most one of these may be declared.
@@ -5465,7 +5464,7 @@ components:
     ListSyncsResponse:
       properties:
         allNamespaces:
-          description: Confirms all_namespaces of the request, which servers of earlier versions ignore.
+          description: Repeats all_namespaces of the request.
           type: boolean
         nextPageToken:
           type: string
@@ -5616,7 +5615,7 @@ components:
     ListTransfersResponse:
       properties:
         allNamespaces:
-          description: Confirms all_namespaces of the request, which servers of earlier versions ignore.
+          description: Repeats all_namespaces of the request.
           type: boolean
         nextPageToken:
           description: Empty on the last page.
@@ -5829,7 +5828,7 @@ components:
           type: string
         load:
           $ref: '#/components/schemas/NodeLoad'
-          description: Absent for a node that does not report its load, such as one of an earlier version.
+          description: Absent for a node that does not report its load.
         name:
           type: string
         rate:
@@ -5865,7 +5864,7 @@ components:
         warningDetails:
           additionalProperties:
             type: string
-          description: The cause and the remedy of each warning in a sentence for people, by its name. Absent for a node that does not respond or runs an earlier version.
+          description: The cause and the remedy of each warning in a sentence for people, by its name. Absent for a node that does not respond.
           type: object
         warnings:
           description: 'What an operator should fix although the node keeps its work: "certificate", "reload-failed", "restart-needed", "hosts-differ", "tokens-differ", "egress-differs", "commands-differ", "roots-differ", "all-drained", "new-cluster", "data-dir-full", "history-large", "store-full" or "store-rolled-back".'
@@ -6203,7 +6202,7 @@ components:
           readOnly: true
           type: string
         createdBy:
-          description: 'Output only: the name of the caller who created the remote, as in Caller. Absent without authentication, and for remotes created by version 0.8.0 or earlier.'
+          description: 'Output only: the name of the caller who created the remote, as in Caller. Absent if the caller is unknown, as it is without authentication.'
           readOnly: true
           type: string
         createdByUser:
@@ -7496,7 +7495,7 @@ components:
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         autoName:
-          description: 'Input only: the name in the destination was taken from the source, so the call fails with name.collision if another URL has that file. A destination that is a folder implies it, except on a web server, whose URL gets a name only with this field. Servers up to 0.6.0 ignore it.'
+          description: 'Input only: the name in the destination was taken from the source, so the call fails with name.collision if another URL has that file. A destination that is a folder implies it, except on a web server, whose URL gets a name only with this field.'
           type: boolean
           writeOnly: true
         body:

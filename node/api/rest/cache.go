@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
@@ -35,21 +34,21 @@ type cachedAnswer struct {
 }
 
 // GetSummary implements [Transfers].
-func (s *cachedTransfers) GetSummary(ctx context.Context, req *connect.Request[pb.GetSummaryRequest]) (*connect.Response[pb.Summary], error) {
+func (s *cachedTransfers) GetSummary(ctx context.Context, req *pb.GetSummaryRequest) (*pb.Summary, error) {
 	return cachedCall(ctx, s, req, s.Transfers.GetSummary)
 }
 
 // ListTransfers implements [Transfers].
-func (s *cachedTransfers) ListTransfers(ctx context.Context, req *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
+func (s *cachedTransfers) ListTransfers(ctx context.Context, req *pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
 	return cachedCall(ctx, s, req, s.Transfers.ListTransfers)
 }
 
 // cachedCall calls a method, or returns the recent response to the same request. The caller must
 // not modify the response.
 func cachedCall[Req, Res any](
-	ctx context.Context, s *cachedTransfers, req *connect.Request[Req], call func(context.Context, *connect.Request[Req]) (*connect.Response[Res], error),
-) (*connect.Response[Res], error) {
-	message := any(req.Msg).(proto.Message)
+	ctx context.Context, s *cachedTransfers, req *Req, call func(context.Context, *Req) (*Res, error),
+) (*Res, error) {
+	message := any(req).(proto.Message)
 	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(message)
 	if err != nil {
 		return nil, err
@@ -59,7 +58,7 @@ func cachedCall[Req, Res any](
 		// Other callers may be waiting for the response, so ignore this caller's cancellation.
 		a.value, a.err = call(context.WithoutCancel(ctx), req)
 	})
-	return a.value.(*connect.Response[Res]), a.err
+	return a.value.(*Res), a.err
 }
 
 func (s *cachedTransfers) answer(key string) *cachedAnswer {

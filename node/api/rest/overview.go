@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	pb "godwit/protos/godwit/v1"
@@ -49,12 +48,12 @@ func (o *overview) follow(ctx context.Context, send func(string, proto.Message) 
 
 // poll sends the changes since the last poll.
 func (o *overview) poll(ctx context.Context, send func(string, proto.Message) error) error {
-	res, err := o.transfers.GetSummary(ctx, connect.NewRequest(&pb.GetSummaryRequest{}))
+	res, err := o.transfers.GetSummary(ctx, &pb.GetSummaryRequest{})
 	if err != nil {
 		return err
 	}
 	before := o.summary
-	o.summary = res.Msg
+	o.summary = res
 	if !proto.Equal(before, o.summary) {
 		if err := send("summary", o.summary); err != nil {
 			return err
@@ -72,12 +71,12 @@ func isRunning(t *pb.Transfer) bool { return t.GetStatus() == pb.Transfer_RUNNIN
 // pollPage fetches the page of transfers and sends those that have changed. If the list of transfers itself has
 // changed, it sends the whole page.
 func (o *overview) pollPage(ctx context.Context, send func(string, proto.Message) error) error {
-	res, err := o.transfers.ListTransfers(ctx, connect.NewRequest(o.list))
+	res, err := o.transfers.ListTransfers(ctx, o.list)
 	if err != nil {
 		return err
 	}
 	before := o.page
-	o.page = res.Msg
+	o.page = res
 	o.read = time.Now()
 	same := func(a, b *pb.Transfer) bool { return a.GetId() == b.GetId() }
 	if before == nil || before.GetNextPageToken() != o.page.GetNextPageToken() || !slices.EqualFunc(before.GetTransfers(), o.page.GetTransfers(), same) {

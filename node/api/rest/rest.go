@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/node/api/apigate"
 	pb "godwit/protos/godwit/v1"

@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"connectrpc.com/connect"
 	"go.yaml.in/yaml/v3"
 	"google.golang.org/protobuf/proto"
 
@@ -70,17 +69,17 @@ type fakeTransfers struct {
 	err     error
 }
 
-func (s *fakeTransfers) GetSummary(context.Context, *connect.Request[pb.GetSummaryRequest]) (*connect.Response[pb.Summary], error) {
+func (s *fakeTransfers) GetSummary(context.Context, *pb.GetSummaryRequest) (*pb.Summary, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return connect.NewResponse(proto.CloneOf(s.summary)), s.err
+	return proto.CloneOf(s.summary), s.err
 }
 
-func (s *fakeTransfers) ListTransfers(context.Context, *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
+func (s *fakeTransfers) ListTransfers(context.Context, *pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.lists++
-	return connect.NewResponse(proto.CloneOf(&pb.ListTransfersResponse{Transfers: s.page})), nil
+	return proto.CloneOf(&pb.ListTransfersResponse{Transfers: s.page}), nil
 }
 
 // change changes the data while it is not read.

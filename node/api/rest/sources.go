@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/node/api/translate"
@@ -56,7 +55,7 @@ func (g get) syncReport(body []byte) (source, *errcode.Error) {
 
 // Completions provides completion groups.
 type Completions interface {
-	GetCompletionGroup(context.Context, *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error)
+	GetCompletionGroup(context.Context, *pb.GetCompletionGroupRequest) (*pb.CompletionGroup, error)
 }
 
 // completion returns a source that streams updates for a completion group until the group finishes.
@@ -66,12 +65,12 @@ func (g get) completion(id string) source {
 		defer ticker.Stop()
 		var last *pb.CompletionGroup
 		for {
-			res, err := g.Completions.GetCompletionGroup(ctx, connect.NewRequest(&pb.GetCompletionGroupRequest{Id: id}))
+			res, err := g.Completions.GetCompletionGroup(ctx, &pb.GetCompletionGroupRequest{Id: id})
 			if err != nil {
 				return err
 			}
-			if !proto.Equal(last, res.Msg) {
-				last = res.Msg
+			if !proto.Equal(last, res) {
+				last = res
 				err = send("", last)
 			}
 			if err != nil || hasEnded(last) {

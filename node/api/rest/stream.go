@@ -6,7 +6,8 @@ import (
 	"net/http"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/panics"
@@ -81,7 +82,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 
 // message encodes m as JSON. If name is not empty, the result is wrapped in an object with that single key.
 func (s *stream) message(name string, m proto.Message) ([]byte, error) {
-	text, err := translate.JSONCodec("json").Marshal(m)
+	text, err := translate.EncodeJSON(m)
 	if err != nil || name == "" {
 		return text, err
 	}
@@ -159,7 +160,7 @@ func (s *stream) sendHeld() error {
 // explain converts a Connect error to the API's error message.
 func explain(e *connect.Error) *pb.Error {
 	for _, detail := range e.Details() {
-		if value, err := detail.Value(); err == nil {
+		if value, err := connectproto.UnmarshalErrorDetail(detail); err == nil {
 			if m, ok := value.(*pb.Error); ok {
 				return m
 			}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/node/api/apigate"
@@ -20,8 +20,8 @@ import (
 
 // Transfers provides the transfers that can be watched. Its errors are API errors.
 type Transfers interface {
-	GetSummary(context.Context, *connect.Request[pb.GetSummaryRequest]) (*connect.Response[pb.Summary], error)
-	ListTransfers(context.Context, *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error)
+	GetSummary(context.Context, *pb.GetSummaryRequest) (*pb.Summary, error)
+	ListTransfers(context.Context, *pb.ListTransfersRequest) (*pb.ListTransfersResponse, error)
 	// Follow calls send with nil to confirm the connection, then with the current state of each transfer, and then with
 	// every change. It returns when all transfers have finished or send fails.
 	Follow(ctx context.Context, ids []string, send func(*pb.WatchTransfersResponse) error) error
@@ -77,7 +77,7 @@ func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte
 	case s.begun:
 		err = s.fail(g.Failure(r.Context(), method, err))
 	default:
-		err = connect.NewErrorWriter().Write(w, r, g.Failure(r.Context(), method, err))
+		err = connecthttp.NewErrorWriter().Write(w, r, g.Failure(r.Context(), method, err))
 	}
 	if err != nil {
 		panic(http.ErrAbortHandler) // otherwise a slow proxy would consider the stream complete

@@ -13,7 +13,7 @@ import (
 // Finished returns the JSON input for the task that runs when a completion group finishes. It is the group's API
 // message, with all members listed under "transfers".
 func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
-	group, err := JSONCodec("json").Marshal(ToCompletion(c))
+	group, err := EncodeJSON(ToCompletion(c))
 	if err != nil {
 		return nil, fmt.Errorf("encode completion group: %w", err)
 	}
@@ -22,13 +22,13 @@ func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
 
 // FinishedMember encodes a member transfer as JSON for use with [Finished].
 func FinishedMember(member *record.View) ([]byte, error) {
-	return JSONCodec("json").Marshal(ToMessage(member))
+	return EncodeJSON(ToMessage(member))
 }
 
 // FinishedSummary is like Finished, but omits the members. Instead, "transfersUrl" is the URL at which they can be
 // listed page by page. address is the API's base URL.
 func FinishedSummary(c actors.Completion, address string) ([]byte, error) {
-	group, err := JSONCodec("json").Marshal(ToCompletion(c))
+	group, err := EncodeJSON(ToCompletion(c))
 	if err != nil {
 		return nil, fmt.Errorf("encode completion group: %w", err)
 	}

@@ -3,8 +3,10 @@ package translate
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -12,41 +14,46 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// JSONCodec is the API's JSON codec; its value is the codec name for Connect. It emits fields with default values and
-// rejects unknown fields.
-type JSONCodec string
+// JSONCodec is the API's JSON codec for Connect. It emits fields with default values and rejects unknown fields.
+type JSONCodec struct{}
 
 // Name implements [connect.Codec].
-func (c JSONCodec) Name() string { return string(c) }
+func (JSONCodec) Name() string { return "json" }
 
-// Marshal implements [connect.Codec].
-func (JSONCodec) Marshal(message any) ([]byte, error) {
-	m, ok := message.(proto.Message)
-	if !ok {
-		return nil, fmt.Errorf("marshal %T: not a protobuf message", message)
+// MarshalWrite implements [connect.Codec].
+func (JSONCodec) MarshalWrite(_ context.Context, w io.Writer, message any) error {
+	text, err := EncodeJSON(message.(proto.Message))
+	if err != nil {
+		return err
 	}
+	_, err = w.Write(text)
+	return err
+}
+
+// UnmarshalRead implements [connect.Codec].
+func (JSONCodec) UnmarshalRead(_ context.Context, r io.Reader, message any) error {
+	data, err := io.ReadAll(r)
+	if err != nil {
+		return err
+	}
+	if e := ReadJSON(data, message.(proto.Message)); e != nil {
+		return e
+	}
+	return nil
+}
+
+// EncodeJSON encodes a message on one line, including the fields with default values.
+func EncodeJSON(m proto.Message) ([]byte, error) {
 	raw, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(m)
 	if err != nil {
-		return nil, fmt.Errorf("marshal %T: %w", message, err)
+		return nil, fmt.Errorf("marshal %T: %w", m, err)
 	}
 	// protojson adds random spaces so that callers cannot rely on its layout.
 	var out bytes.Buffer
 	if err := json.Compact(&out, raw); err != nil {
-		return nil, fmt.Errorf("marshal %T: %w", message, err)
+		return nil, fmt.Errorf("marshal %T: %w", m, err)
 	}
 	return out.Bytes(), nil
-}
-
-// Unmarshal implements [connect.Codec].
-func (JSONCodec) Unmarshal(data []byte, message any) error {
-	m, ok := message.(proto.Message)
-	if !ok {
-		return fmt.Errorf("unmarshal %T: not a protobuf message", message)
-	}
-	if e := ReadJSON(data, m); e != nil {
-		return e
-	}
-	return nil
 }
 
 // ReadJSON checks and decodes a message.

@@ -114,7 +114,7 @@ func fullUpload() *record.View {
 
 func transferJSON(t *testing.T, m proto.Message) []byte {
 	t.Helper()
-	raw, err := JSONCodec("json").Marshal(m)
+	raw, err := EncodeJSON(m)
 	if err != nil {
 		t.Fatal(err)
 	}

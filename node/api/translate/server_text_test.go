@@ -55,7 +55,7 @@ func checkEncodings(t *testing.T, s *transfer.State) *transfer.State {
 	if _, err := proto.Marshal(record.EncodeView(view, clearSealer{}, true)); err != nil {
 		t.Errorf("encode for another node: %v", err)
 	}
-	if _, err := JSONCodec("json").Marshal(ToMessage(view)); err != nil {
+	if _, err := EncodeJSON(ToMessage(view)); err != nil {
 		t.Errorf("encode for the API: %v", err)
 	}
 	return read.State()

@@ -11,7 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -57,7 +59,7 @@ var errRefused = errors.New("node rejected the request")
 
 // RoundTrip implements [http.RoundTripper].
 func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
-	contentType := r.Header.Get("Content-Type")
+	contentType, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";") // the node checks the API revision
 	request, response := messagesOf(r.URL.Path)
 	if request == nil || (contentType != "application/proto" && contentType != "application/json") {
 		return p.node.Do(r)
@@ -144,15 +146,15 @@ func decode(contentType string, data []byte, m proto.Message) error {
 // writeError sends a handover error in the same format as the node. Any other error is sent as Unavailable, so that the
 // client retries.
 func writeError(w http.ResponseWriter, r *http.Request, err error) {
-	failure := connect.NewError(connect.CodeUnavailable, err)
+	failure := connect.NewError(connect.CodeUnavailable, err.Error())
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		m := &pb.Error{Code: e.Code, Field: e.Field, Message: e.Message, Retryable: e.Retryable, WebErrorStatus: e.WebErrorStatus}
 		if e.Reason != "" {
 			m.Reason = &e.Reason
 		}
-		if detail, err := connect.NewErrorDetail(m); err == nil {
-			failure.AddDetail(detail)
+		if detail, err := connectproto.NewErrorDetail(m); err == nil {
+			failure = failure.WithDetail(detail)
 		}
 	}
-	_ = connect.NewErrorWriter().Write(w, r, failure) // the program may have exited
+	_ = connecthttp.NewErrorWriter().Write(w, r, failure) // the program may have exited
 }

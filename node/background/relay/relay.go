@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"godwit/internal/apirevision"
 	"godwit/node"
 	"godwit/node/background"
 	"godwit/node/background/handover"
@@ -42,6 +43,7 @@ type options struct {
 type greeting struct {
 	Protocol int    `json:"protocol"`
 	Version  string `json:"version"`
+	Revision int    `json:"revision"`
 	Socket   string `json:"socket,omitempty"`
 	Error    string `json:"error,omitempty"`
 }
@@ -63,6 +65,7 @@ func Serve(ctx context.Context, stdin io.Reader, stdout io.Writer, dataDir, vers
 	greet := func(g greeting) error {
 		g.Protocol = protocol
 		g.Version = version
+		g.Revision = apirevision.Current
 		return json.NewEncoder(stdout).Encode(g)
 	}
 	n, err := joinForParent(ctx, node.EmbedConfig{DataDir: dataDir, Version: version, SSH: node.UserSSH(os.LookupEnv)}, opts)

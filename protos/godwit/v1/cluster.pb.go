@@ -99,7 +99,7 @@ type Node struct {
 	Version   string         `protobuf:"bytes,9,opt,name=version,proto3" json:"version,omitempty"`
 	// True while the node receives no new work; absent otherwise.
 	Cordoned *bool `protobuf:"varint,10,opt,name=cordoned,proto3,oneof" json:"cordoned,omitempty"`
-	// Absent for a node that does not report its load, such as one of an earlier version.
+	// Absent for a node that does not report its load.
 	Load *NodeLoad `protobuf:"bytes,11,opt,name=load,proto3" json:"load,omitempty"`
 	// Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot
 	// use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk
@@ -113,7 +113,7 @@ type Node struct {
 	// "all-drained", "new-cluster", "data-dir-full", "history-large", "store-full" or "store-rolled-back".
 	Warnings []string `protobuf:"bytes,20,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The cause and the remedy of each warning in a sentence for people, by its name. Absent for a node that
-	// does not respond or runs an earlier version.
+	// does not respond.
 	WarningDetails map[string]string `protobuf:"bytes,40,rep,name=warning_details,json=warningDetails,proto3" json:"warning_details,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The bytes per second that the node has moved for all namespaces over the last five seconds. A
 	// byte that is received and sent counts once. Absent for a node that does not respond.

@@ -61,8 +61,8 @@ type Remote struct {
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	// Output only.
 	UpdateTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
-	// Output only: the name of the caller who created the remote, as in Caller. Absent without
-	// authentication, and for remotes created by version 0.8.0 or earlier.
+	// Output only: the name of the caller who created the remote, as in Caller. Absent if the
+	// caller is unknown, as it is without authentication.
 	CreatedBy *string `protobuf:"bytes,310,opt,name=created_by,json=createdBy,proto3,oneof" json:"created_by,omitempty"`
 	// Output only: the user name of created_by, as in Caller.
 	CreatedByUser *string `protobuf:"bytes,311,opt,name=created_by_user,json=createdByUser,proto3,oneof" json:"created_by_user,omitempty"`

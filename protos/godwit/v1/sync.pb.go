@@ -2176,7 +2176,7 @@ type ListSyncsResponse struct {
 	// Without order_by, the syncs of each namespace are ordered by name.
 	Syncs         []*Sync `protobuf:"bytes,1,rep,name=syncs,proto3" json:"syncs,omitempty"`
 	NextPageToken string  `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// Confirms all_namespaces of the request, which servers of earlier versions ignore.
+	// Repeats all_namespaces of the request.
 	AllNamespaces *bool `protobuf:"varint,3,opt,name=all_namespaces,json=allNamespaces,proto3,oneof" json:"all_namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

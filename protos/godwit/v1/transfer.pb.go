@@ -669,7 +669,7 @@ type Transfer struct {
 	Attention *Error `protobuf:"bytes,164,opt,name=attention,proto3" json:"attention,omitempty"`
 	// Input only: the name in the destination was taken from the source, so the call fails with
 	// name.collision if another URL has that file. A destination that is a folder implies it, except
-	// on a web server, whose URL gets a name only with this field. Servers up to 0.6.0 ignore it.
+	// on a web server, whose URL gets a name only with this field.
 	AutoName *bool `protobuf:"varint,190,opt,name=auto_name,json=autoName,proto3,oneof" json:"auto_name,omitempty"`
 	// For a download from a web server without mirrors, continue_from or remove_source:
 	// the name in the destination is temporary. When the source responds, the transfer takes the name
@@ -3111,11 +3111,9 @@ type Checksums struct {
 	Crc64Nvme string `protobuf:"bytes,2,opt,name=crc64nvme,proto3" json:"crc64nvme,omitempty"`
 	// Declared checksums in lower-case hex, which are compared with the content. At most one of these
 	// may be declared.
-	Sha512 *string `protobuf:"bytes,3,opt,name=sha512,proto3,oneof" json:"sha512,omitempty"`
-	Sha1   *string `protobuf:"bytes,4,opt,name=sha1,proto3,oneof" json:"sha1,omitempty"`
-	Md5    *string `protobuf:"bytes,5,opt,name=md5,proto3,oneof" json:"md5,omitempty"`
-	// With this field, also set Transfer.digest to "sha384". A server that does not know this field
-	// then refuses the request instead of leaving the content unchecked.
+	Sha512        *string `protobuf:"bytes,3,opt,name=sha512,proto3,oneof" json:"sha512,omitempty"`
+	Sha1          *string `protobuf:"bytes,4,opt,name=sha1,proto3,oneof" json:"sha1,omitempty"`
+	Md5           *string `protobuf:"bytes,5,opt,name=md5,proto3,oneof" json:"md5,omitempty"`
 	Sha384        *string `protobuf:"bytes,6,opt,name=sha384,proto3,oneof" json:"sha384,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3696,7 +3694,7 @@ type ListTransfersResponse struct {
 	Transfers []*Transfer            `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// Confirms all_namespaces of the request, which servers of earlier versions ignore.
+	// Repeats all_namespaces of the request.
 	AllNamespaces *bool `protobuf:"varint,3,opt,name=all_namespaces,json=allNamespaces,proto3,oneof" json:"all_namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

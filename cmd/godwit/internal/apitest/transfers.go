@@ -3,11 +3,11 @@ package apitest
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connectproto"
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -28,18 +28,18 @@ type Transfers struct {
 
 // Refusal returns the error that a server would return when rejecting a call.
 func Refusal(code connect.Code, name string) error {
-	e := connect.NewError(code, errors.New(name))
-	d, err := connect.NewErrorDetail(&pb.Error{Code: name, Message: name})
+	e := connect.NewError(code, name)
+	d, err := connectproto.NewErrorDetail(&pb.Error{Code: name, Message: name})
 	if err != nil {
 		panic(err)
 	}
-	e.AddDetail(d)
+	e = e.WithDetail(d)
 	return e
 }
 
 // CreateTransfer creates a transfer, or replaces a transfer that is not running.
-func (s *Transfers) CreateTransfer(_ context.Context, r *connect.Request[pb.CreateTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	want := r.Msg.GetTransfer()
+func (s *Transfers) CreateTransfer(_ context.Context, r *pb.CreateTransferRequest) (*pb.Transfer, error) {
+	want := r.GetTransfer()
 	old := s.ByID[want.GetId()]
 	switch {
 	case want.GetId() == s.Busy:
@@ -48,9 +48,9 @@ func (s *Transfers) CreateTransfer(_ context.Context, r *connect.Request[pb.Crea
 		s.Log = append(s.Log, "create "+want.GetId())
 		want.Status = pb.Transfer_QUEUED
 		s.ByID[want.GetId()] = want
-		return connect.NewResponse(want), nil
+		return want, nil
 	case old.GetMethod() == want.GetMethod():
-	case !r.Msg.GetReplace():
+	case !r.GetReplace():
 		return nil, Refusal(connect.CodeAlreadyExists, "id.conflict")
 	case old.GetStatus() == pb.Transfer_RUNNING:
 		return nil, Refusal(connect.CodeFailedPrecondition, "state.conflict")
@@ -58,26 +58,26 @@ func (s *Transfers) CreateTransfer(_ context.Context, r *connect.Request[pb.Crea
 		s.Log = append(s.Log, "replace "+want.GetId())
 		old.Method = want.GetMethod()
 	}
-	return connect.NewResponse(old), nil
+	return old, nil
 }
 
 // ListTransfers lists all transfers, regardless of the request.
-func (s *Transfers) ListTransfers(_ context.Context, r *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
+func (s *Transfers) ListTransfers(_ context.Context, r *pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
 	s.Lists++
 	list := &pb.ListTransfersResponse{}
 	for _, id := range slices.Sorted(maps.Keys(s.ByID)) {
 		list.Transfers = append(list.Transfers, s.ByID[id])
 	}
-	if r.Msg.GetNewestFirst() {
+	if r.GetNewestFirst() {
 		slices.Reverse(list.Transfers)
 	}
-	return connect.NewResponse(list), nil
+	return list, nil
 }
 
 // WatchTransfers sends the state of the first requested transfer. If the transfer has a "next" label, WatchTransfers
 // then sets its status to the label's value and sends it again.
-func (s *Transfers) WatchTransfers(_ context.Context, r *connect.Request[pb.WatchTransfersRequest], out *connect.ServerStream[pb.WatchTransfersResponse]) error {
-	t := s.ByID[r.Msg.GetIds()[0]]
+func (s *Transfers) WatchTransfers(_ context.Context, r *pb.WatchTransfersRequest, out godwitv1connect.TransferServiceWatchTransfersServerStream) error {
+	t := s.ByID[r.GetIds()[0]]
 	next := t.GetLabels()["next"]
 	if err := out.Send(&pb.WatchTransfersResponse{Transfer: t}); err != nil || next == "" {
 		return err
@@ -87,45 +87,45 @@ func (s *Transfers) WatchTransfers(_ context.Context, r *connect.Request[pb.Watc
 }
 
 // GetTransfer returns the transfer, which must exist.
-func (s *Transfers) GetTransfer(_ context.Context, r *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return connect.NewResponse(s.ByID[r.Msg.GetId()]), nil
+func (s *Transfers) GetTransfer(_ context.Context, r *pb.GetTransferRequest) (*pb.Transfer, error) {
+	return s.ByID[r.GetId()], nil
 }
 
-func (s *Transfers) set(verb, id string, status pb.Transfer_Status) (*connect.Response[pb.Transfer], error) {
+func (s *Transfers) set(verb, id string, status pb.Transfer_Status) (*pb.Transfer, error) {
 	s.Log = append(s.Log, verb+" "+id)
 	s.ByID[id].Status = status
-	return connect.NewResponse(s.ByID[id]), nil
+	return s.ByID[id], nil
 }
 
 // ResumeTransfer queues the transfer.
-func (s *Transfers) ResumeTransfer(_ context.Context, r *connect.Request[pb.ResumeTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.set("resume", r.Msg.GetId(), pb.Transfer_QUEUED)
+func (s *Transfers) ResumeTransfer(_ context.Context, r *pb.ResumeTransferRequest) (*pb.Transfer, error) {
+	return s.set("resume", r.GetId(), pb.Transfer_QUEUED)
 }
 
 // PauseTransfer pauses the transfer.
-func (s *Transfers) PauseTransfer(_ context.Context, r *connect.Request[pb.PauseTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.set("pause", r.Msg.GetId(), pb.Transfer_PAUSED)
+func (s *Transfers) PauseTransfer(_ context.Context, r *pb.PauseTransferRequest) (*pb.Transfer, error) {
+	return s.set("pause", r.GetId(), pb.Transfer_PAUSED)
 }
 
 // RetryTransfer queues the transfer.
-func (s *Transfers) RetryTransfer(_ context.Context, r *connect.Request[pb.RetryTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.set("retry", r.Msg.GetId(), pb.Transfer_QUEUED)
+func (s *Transfers) RetryTransfer(_ context.Context, r *pb.RetryTransferRequest) (*pb.Transfer, error) {
+	return s.set("retry", r.GetId(), pb.Transfer_QUEUED)
 }
 
 // CancelTransfer only logs the call.
-func (s *Transfers) CancelTransfer(_ context.Context, r *connect.Request[pb.CancelTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.set("cancel", r.Msg.GetId(), s.ByID[r.Msg.GetId()].GetStatus())
+func (s *Transfers) CancelTransfer(_ context.Context, r *pb.CancelTransferRequest) (*pb.Transfer, error) {
+	return s.set("cancel", r.GetId(), s.ByID[r.GetId()].GetStatus())
 }
 
 // ReadTransfer returns a result of 10 bytes for transfers with the label "result".
-func (s *Transfers) ReadTransfer(_ context.Context, r *connect.Request[pb.ReadTransferRequest], out *connect.ServerStream[pb.ReadTransferResponse]) error {
-	if s.ByID[r.Msg.GetId()].GetLabels()["result"] == "" {
+func (s *Transfers) ReadTransfer(_ context.Context, r *pb.ReadTransferRequest, out godwitv1connect.TransferServiceReadTransferServerStream) error {
+	if s.ByID[r.GetId()].GetLabels()["result"] == "" {
 		return Refusal(connect.CodeNotFound, "result.not_ready")
 	}
-	return out.Send(&pb.ReadTransferResponse{Data: []byte("0123456789")[r.Msg.GetOffset():]})
+	return out.Send(&pb.ReadTransferResponse{Data: []byte("0123456789")[r.GetOffset():]})
 }
 
 // FindResult always responds that there is no up-to-date result and that the source has not changed.
-func (*Transfers) FindResult(context.Context, *connect.Request[pb.FindResultRequest]) (*connect.Response[pb.FindResultResponse], error) {
-	return connect.NewResponse(&pb.FindResultResponse{SourceChanged: new(false)}), nil
+func (*Transfers) FindResult(context.Context, *pb.FindResultRequest) (*pb.FindResultResponse, error) {
+	return &pb.FindResultResponse{SourceChanged: new(false)}, nil
 }

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
@@ -123,7 +124,7 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), s.stopBy)
 	defer cancel()
-	transferService := godwitv1connect.NewTransferServiceClient(s.node, node.AttachedURL)
+	transferService := godwitv1connect.NewTransferServiceClient(connect.NewClient(connecthttp.NewTransport(s.node, node.AttachedURL)))
 	var g errgroup.Group
 	g.SetLimit(MaxCalls)
 	// Pause the newest first. Otherwise queued transfers would start in place of the paused
@@ -134,7 +135,7 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 		}
 		g.Go(func() error {
 			// Ignore errors: the transfer may have finished, or may not be interruptible.
-			_, _ = transferService.PauseTransfer(ctx, connect.NewRequest(&pb.PauseTransferRequest{Id: id, Unattended: true}))
+			_, _ = transferService.PauseTransfer(ctx, &pb.PauseTransferRequest{Id: id, Unattended: true})
 			return nil
 		})
 	}

@@ -6,9 +6,11 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connectproto"
 
 	"godwit/client"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -20,7 +22,7 @@ type lateServer struct {
 	godwitv1connect.UnimplementedTransferServiceHandler
 }
 
-func (lateServer) WatchTransfers(_ context.Context, _ *connect.Request[pb.WatchTransfersRequest], s *connect.ServerStream[pb.WatchTransfersResponse]) error {
+func (lateServer) WatchTransfers(_ context.Context, _ *pb.WatchTransfersRequest, s godwitv1connect.TransferServiceWatchTransfersServerStream) error {
 	return errors.Join(
 		s.Send(&pb.WatchTransfersResponse{Transfer: unattended}),
 		s.Send(&pb.WatchTransfersResponse{Transfer: &pb.Transfer{Id: "a", Status: pb.Transfer_COMPLETED}}),
@@ -28,22 +30,22 @@ func (lateServer) WatchTransfers(_ context.Context, _ *connect.Request[pb.WatchT
 }
 
 // GetTransfer is answered a moment before the end of the transfer.
-func (lateServer) GetTransfer(context.Context, *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return connect.NewResponse(unattended), nil
+func (lateServer) GetTransfer(context.Context, *pb.GetTransferRequest) (*pb.Transfer, error) {
+	return unattended, nil
 }
 
-func (lateServer) ResumeTransfer(context.Context, *connect.Request[pb.ResumeTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	err := connect.NewError(connect.CodeFailedPrecondition, errors.New("it has completed"))
-	detail, detailErr := connect.NewErrorDetail(&pb.Error{Code: "state.conflict", Message: "it has completed"})
+func (lateServer) ResumeTransfer(context.Context, *pb.ResumeTransferRequest) (*pb.Transfer, error) {
+	err := connect.NewError(connect.CodeFailedPrecondition, "it has completed")
+	detail, detailErr := connectproto.NewErrorDetail(&pb.Error{Code: "state.conflict", Message: "it has completed"})
 	if detailErr != nil {
 		return nil, detailErr
 	}
-	err.AddDetail(detail)
+	err = err.WithDetail(detail)
 	return nil, err
 }
 
 func TestTransferEndsWhileItIsResumed(t *testing.T) {
-	_, handler := godwitv1connect.NewTransferServiceHandler(lateServer{})
+	handler := rpctest.Handler(lateServer{})
 	server := httptest.NewServer(handler)
 	defer server.Close()
 	c, err := client.New(client.Config{Servers: []string{server.URL}})

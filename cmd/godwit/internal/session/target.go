@@ -179,7 +179,7 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	}
 	err = do(s)
 	if s.Embedded() && client.CodeOf(err) == string(errcode.NodeOutdated) {
-		err = cli.WithAdvice(err, "An older version of godwit is using the data folder. Wait for its jobs to finish, or omit the unsupported option.")
+		err = cli.WithAdvice(err, "An older version of godwit is using the data folder. Wait for its jobs to finish, or pause them; see 'godwit status'.")
 	}
 	if code := errcode.Code(client.CodeOf(err)); s.notFoundAdvice != "" && (code == errcode.NotFound || code == errcode.ID) {
 		err = cli.WithAdvice(err, s.notFoundAdvice)

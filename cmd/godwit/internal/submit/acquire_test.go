@@ -9,15 +9,15 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/apitest"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/place"
 )
 
@@ -100,7 +100,7 @@ func TestAcquire(t *testing.T) {
 		for _, old := range c.existing {
 			s.ByID[old.GetId()] = old
 		}
-		_, handler := godwitv1connect.NewTransferServiceHandler(s)
+		handler := rpctest.Handler(s)
 		server := httptest.NewServer(handler)
 		cl, err := client.New(client.Config{Servers: []string{server.URL}})
 		if err != nil {
@@ -138,7 +138,7 @@ func TestQueuedDownloadSourceIsNotReplaced(t *testing.T) {
 	} {
 		c.last.Id = "u"
 		c.last.Source = &pb.Endpoint{Url: "https://a.test/1/f?signature=1"}
-		_, handler := godwitv1connect.NewTransferServiceHandler(&apitest.Transfers{ByID: map[string]*pb.Transfer{"u": c.last}, Busy: "t"})
+		handler := rpctest.Handler(&apitest.Transfers{ByID: map[string]*pb.Transfer{"u": c.last}, Busy: "t"})
 		server := httptest.NewServer(handler)
 		cl, err := client.New(client.Config{Servers: []string{server.URL}})
 		if err != nil {
@@ -160,9 +160,9 @@ type comparingServer struct {
 	err    error
 }
 
-func (s *comparingServer) FindResult(_ context.Context, r *connect.Request[pb.FindResultRequest]) (*connect.Response[pb.FindResultResponse], error) {
-	changed := !place.IsRenewal(s.source, r.Msg.GetTransfer().GetSource().GetUrl())
-	return connect.NewResponse(&pb.FindResultResponse{SourceChanged: &changed}), s.err
+func (s *comparingServer) FindResult(_ context.Context, r *pb.FindResultRequest) (*pb.FindResultResponse, error) {
+	changed := !place.IsRenewal(s.source, r.GetTransfer().GetSource().GetUrl())
+	return &pb.FindResultResponse{SourceChanged: &changed}, s.err
 }
 
 func TestRetryingDownloadSourceIsNotReplaced(t *testing.T) {
@@ -182,7 +182,7 @@ func TestRetryingDownloadSourceIsNotReplaced(t *testing.T) {
 		"another user":           {id: "u", source: source, headers: ann},
 		"the comparison fails":   {source: source, err: apitest.Refusal(connect.CodeFailedPrecondition, "state.conflict")},
 	} {
-		_, handler := godwitv1connect.NewTransferServiceHandler(&comparingServer{source: source, err: c.err})
+		handler := rpctest.Handler(&comparingServer{source: source, err: c.err})
 		server := httptest.NewServer(handler)
 		cl, err := client.New(client.Config{Servers: []string{server.URL}})
 		if err != nil {
@@ -234,7 +234,7 @@ func TestAcquireMany(t *testing.T) {
 	complete.Labels = map[string]string{"result": "there"}
 	complete.Progress = &pb.Progress{BytesDone: 10}
 	s := &apitest.Transfers{ByID: map[string]*pb.Transfer{"a": complete}}
-	_, handler := godwitv1connect.NewTransferServiceHandler(s)
+	handler := rpctest.Handler(s)
 	server := httptest.NewServer(handler)
 	defer server.Close()
 	cl, err := client.New(client.Config{Servers: []string{server.URL}})

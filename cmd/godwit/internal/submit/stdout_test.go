@@ -5,30 +5,30 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/apitest"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
 // deletingServer is a fake node that deletes only finished transfers.
 type deletingServer struct{ apitest.Transfers }
 
-func (s *deletingServer) DeleteTransfer(_ context.Context, r *connect.Request[pb.DeleteTransferRequest]) (*connect.Response[pb.DeleteTransferResponse], error) {
-	if !client.Terminal(s.ByID[r.Msg.GetId()].GetStatus()) {
+func (s *deletingServer) DeleteTransfer(_ context.Context, r *pb.DeleteTransferRequest) (*pb.DeleteTransferResponse, error) {
+	if !client.Terminal(s.ByID[r.GetId()].GetStatus()) {
 		return nil, apitest.Refusal(connect.CodeFailedPrecondition, "state.conflict")
 	}
-	delete(s.ByID, r.Msg.GetId())
-	return connect.NewResponse(&pb.DeleteTransferResponse{}), nil
+	delete(s.ByID, r.GetId())
+	return &pb.DeleteTransferResponse{}, nil
 }
 
 func TestDeleteDownloadWhileItIsPublished(t *testing.T) {
 	publishing := &pb.Transfer{Id: "t", Status: pb.Transfer_RUNNING, Labels: map[string]string{"next": "COMPLETED"}}
 	s := &deletingServer{apitest.Transfers{ByID: map[string]*pb.Transfer{"t": publishing}}}
-	_, handler := godwitv1connect.NewTransferServiceHandler(s)
+	handler := rpctest.Handler(s)
 	server := httptest.NewServer(handler)
 	cl, err := client.New(client.Config{Servers: []string{server.URL}})
 	if err != nil {

@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/rpctest"
 	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -25,12 +25,12 @@ type runsServer struct {
 	runs []*pb.Sync
 }
 
-func (s *runsServer) GetSync(context.Context, *connect.Request[pb.GetSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return connect.NewResponse(s.runs[len(s.runs)-1]), nil
+func (s *runsServer) GetSync(context.Context, *pb.GetSyncRequest) (*pb.Sync, error) {
+	return s.runs[len(s.runs)-1], nil
 }
 
-func (s *runsServer) WatchSync(_ context.Context, req *connect.Request[pb.WatchSyncRequest], out *connect.ServerStream[pb.Sync]) error {
-	return out.Send(s.runs[req.Msg.GetRun()-1])
+func (s *runsServer) WatchSync(_ context.Context, req *pb.WatchSyncRequest, out godwitv1connect.SyncServiceWatchSyncServerStream) error {
+	return out.Send(s.runs[req.GetRun()-1])
 }
 
 func TestWorkerReportsItsOwnRun(t *testing.T) {
@@ -48,7 +48,7 @@ func TestWorkerReportsItsOwnRun(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c.own.Run = 1
 			c.later.Run = 2
-			_, handler := godwitv1connect.NewSyncServiceHandler(&runsServer{runs: []*pb.Sync{c.own, c.later}})
+			handler := rpctest.Handler(&runsServer{runs: []*pb.Sync{c.own, c.later}})
 			server := httptest.NewServer(handler)
 			defer server.Close()
 			api, err := client.New(client.Config{Servers: []string{server.URL}})

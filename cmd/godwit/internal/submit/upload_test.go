@@ -9,8 +9,8 @@ import (
 	"godwit/cmd/godwit/internal/apitest"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
 func TestInterruptsUnrepeatable(t *testing.T) {
@@ -71,7 +71,7 @@ func TestAcquireUploads(t *testing.T) {
 		for _, old := range c.existing {
 			s.ByID[old.GetId()] = old
 		}
-		_, handler := godwitv1connect.NewTransferServiceHandler(s)
+		handler := rpctest.Handler(s)
 		server := httptest.NewServer(handler)
 		defer server.Close()
 		cl, err := client.New(client.Config{Servers: []string{server.URL}})

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -26,10 +26,10 @@ type changesServer struct {
 	entries atomic.Pointer[[]*pb.SyncEntry]
 }
 
-func (s *changesServer) ListSyncEntries(_ context.Context, req *connect.Request[pb.ListSyncEntriesRequest], out *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+func (s *changesServer) ListSyncEntries(_ context.Context, req *pb.ListSyncEntriesRequest, out godwitv1connect.SyncServiceListSyncEntriesServerStream) error {
 	res := &pb.ListSyncEntriesResponse{}
 	for _, e := range *s.entries.Load() {
-		if e.GetPath() > string(req.Msg.GetAfter()) {
+		if e.GetPath() > string(req.GetAfter()) {
 			res.Entries = append(res.Entries, e)
 		}
 	}
@@ -57,7 +57,7 @@ func (s *changesServer) set(changes string) *pb.Sync {
 
 func TestVerbosePrintsEachChangeOnce(t *testing.T) {
 	changes := &changesServer{}
-	_, handler := godwitv1connect.NewSyncServiceHandler(changes)
+	handler := rpctest.Handler(changes)
 	server := httptest.NewServer(handler)
 	defer server.Close()
 	c, err := client.New(client.Config{Servers: []string{server.URL}})

@@ -6,371 +6,414 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// ClusterServiceName is the fully-qualified name of the ClusterService service.
 	ClusterServiceName = "godwit.v1.ClusterService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// ClusterServiceListNodesProcedure is the fully-qualified name of the ClusterService's ListNodes
-	// RPC.
+	// ClusterServiceListNodesProcedure is the procedure name of the ClusterService's ListNodes RPC.
 	ClusterServiceListNodesProcedure = "/godwit.v1.ClusterService/ListNodes"
-	// ClusterServiceGetNodeProcedure is the fully-qualified name of the ClusterService's GetNode RPC.
+	// ClusterServiceGetNodeProcedure is the procedure name of the ClusterService's GetNode RPC.
 	ClusterServiceGetNodeProcedure = "/godwit.v1.ClusterService/GetNode"
-	// ClusterServiceDrainNodeProcedure is the fully-qualified name of the ClusterService's DrainNode
-	// RPC.
+	// ClusterServiceDrainNodeProcedure is the procedure name of the ClusterService's DrainNode RPC.
 	ClusterServiceDrainNodeProcedure = "/godwit.v1.ClusterService/DrainNode"
-	// ClusterServiceCordonNodeProcedure is the fully-qualified name of the ClusterService's CordonNode
-	// RPC.
+	// ClusterServiceCordonNodeProcedure is the procedure name of the ClusterService's CordonNode RPC.
 	ClusterServiceCordonNodeProcedure = "/godwit.v1.ClusterService/CordonNode"
-	// ClusterServiceUncordonNodeProcedure is the fully-qualified name of the ClusterService's
-	// UncordonNode RPC.
+	// ClusterServiceUncordonNodeProcedure is the procedure name of the ClusterService's UncordonNode
+	// RPC.
 	ClusterServiceUncordonNodeProcedure = "/godwit.v1.ClusterService/UncordonNode"
-	// ClusterServiceDeleteNodeProcedure is the fully-qualified name of the ClusterService's DeleteNode
-	// RPC.
+	// ClusterServiceDeleteNodeProcedure is the procedure name of the ClusterService's DeleteNode RPC.
 	ClusterServiceDeleteNodeProcedure = "/godwit.v1.ClusterService/DeleteNode"
-	// ClusterServiceListHostsProcedure is the fully-qualified name of the ClusterService's ListHosts
-	// RPC.
+	// ClusterServiceListHostsProcedure is the procedure name of the ClusterService's ListHosts RPC.
 	ClusterServiceListHostsProcedure = "/godwit.v1.ClusterService/ListHosts"
-	// ClusterServiceListLinksProcedure is the fully-qualified name of the ClusterService's ListLinks
-	// RPC.
+	// ClusterServiceListLinksProcedure is the procedure name of the ClusterService's ListLinks RPC.
 	ClusterServiceListLinksProcedure = "/godwit.v1.ClusterService/ListLinks"
-	// ClusterServiceOpenLinkProcedure is the fully-qualified name of the ClusterService's OpenLink RPC.
+	// ClusterServiceOpenLinkProcedure is the procedure name of the ClusterService's OpenLink RPC.
 	ClusterServiceOpenLinkProcedure = "/godwit.v1.ClusterService/OpenLink"
+)
+
+var (
+	clusterServiceListNodesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("ListNodes"),
+			Procedure:        ClusterServiceListNodesProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	clusterServiceGetNodeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("GetNode"),
+			Procedure:        ClusterServiceGetNodeProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	clusterServiceDrainNodeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("DrainNode"),
+			Procedure:  ClusterServiceDrainNodeProcedure,
+		}
+	})
+	clusterServiceCordonNodeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("CordonNode"),
+			Procedure:  ClusterServiceCordonNodeProcedure,
+		}
+	})
+	clusterServiceUncordonNodeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("UncordonNode"),
+			Procedure:  ClusterServiceUncordonNodeProcedure,
+		}
+	})
+	clusterServiceDeleteNodeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("DeleteNode"),
+			Procedure:  ClusterServiceDeleteNodeProcedure,
+		}
+	})
+	clusterServiceListHostsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("ListHosts"),
+			Procedure:        ClusterServiceListHostsProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	clusterServiceListLinksSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("ListLinks"),
+			Procedure:        ClusterServiceListLinksProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	clusterServiceOpenLinkSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("OpenLink"),
+			Procedure:  ClusterServiceOpenLinkProcedure,
+		}
+	})
 )
 
 // ClusterServiceClient is a client for the godwit.v1.ClusterService service.
 type ClusterServiceClient interface {
 	// Lists the members by name, including members that died recently.
-	ListNodes(context.Context, *connect.Request[v1.ListNodesRequest]) (*connect.Response[v1.ListNodesResponse], error)
-	GetNode(context.Context, *connect.Request[v1.GetNodeRequest]) (*connect.Response[v1.Node], error)
+	ListNodes(context.Context, *v1.ListNodesRequest) (*v1.ListNodesResponse, error)
+	GetNode(context.Context, *v1.GetNodeRequest) (*v1.Node, error)
 	// Makes a node hand all its work to other nodes, and responds when the node has none left, which
 	// may take minutes. The drain continues if the caller disconnects; repeating the call waits for
 	// the same drain.
-	DrainNode(context.Context, *connect.Request[v1.DrainNodeRequest]) (*connect.Response[v1.Node], error)
+	DrainNode(context.Context, *v1.DrainNodeRequest) (*v1.Node, error)
 	// Stops a node from receiving new work, and moves its work to other nodes. If no other node can
 	// take the work, the node finishes its running transfers and pauses the rest.
-	CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error)
+	CordonNode(context.Context, *v1.CordonNodeRequest) (*v1.Node, error)
 	// Undoes CordonNode and DrainNode.
-	UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error)
+	UncordonNode(context.Context, *v1.UncordonNodeRequest) (*v1.Node, error)
 	// Removes a dead node from the lists. It fails for a node that is running, and succeeds for one that
 	// was stopped or already removed. A removed node joins the cluster again if it is started.
-	DeleteNode(context.Context, *connect.Request[v1.DeleteNodeRequest]) (*connect.Response[v1.DeleteNodeResponse], error)
+	DeleteNode(context.Context, *v1.DeleteNodeRequest) (*v1.DeleteNodeResponse, error)
 	// Lists the servers and buckets that the cluster has used in about the last minute, ordered by name.
-	ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error)
+	ListHosts(context.Context, *v1.ListHostsRequest) (*v1.ListHostsResponse, error)
 	// Lists the network links in the configuration of the responding node, ordered by name.
-	ListLinks(context.Context, *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error)
+	ListLinks(context.Context, *v1.ListLinksRequest) (*v1.ListLinksResponse, error)
 	// Lets all transfers use a link for some time, regardless of the link's schedule and their cost
 	// policies. The rate and the budget of the link still apply. A name that is not in the
 	// configuration fails with link.not_found.
-	OpenLink(context.Context, *connect.Request[v1.OpenLinkRequest]) (*connect.Response[v1.Link], error)
+	OpenLink(context.Context, *v1.OpenLinkRequest) (*v1.Link, error)
 }
 
-// NewClusterServiceClient constructs a client for the godwit.v1.ClusterService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewClusterServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ClusterServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	clusterServiceMethods := v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods()
-	return &clusterServiceClient{
-		listNodes: connect.NewClient[v1.ListNodesRequest, v1.ListNodesResponse](
-			httpClient,
-			baseURL+ClusterServiceListNodesProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("ListNodes")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		getNode: connect.NewClient[v1.GetNodeRequest, v1.Node](
-			httpClient,
-			baseURL+ClusterServiceGetNodeProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("GetNode")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		drainNode: connect.NewClient[v1.DrainNodeRequest, v1.Node](
-			httpClient,
-			baseURL+ClusterServiceDrainNodeProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("DrainNode")),
-			connect.WithClientOptions(opts...),
-		),
-		cordonNode: connect.NewClient[v1.CordonNodeRequest, v1.Node](
-			httpClient,
-			baseURL+ClusterServiceCordonNodeProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("CordonNode")),
-			connect.WithClientOptions(opts...),
-		),
-		uncordonNode: connect.NewClient[v1.UncordonNodeRequest, v1.Node](
-			httpClient,
-			baseURL+ClusterServiceUncordonNodeProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("UncordonNode")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteNode: connect.NewClient[v1.DeleteNodeRequest, v1.DeleteNodeResponse](
-			httpClient,
-			baseURL+ClusterServiceDeleteNodeProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("DeleteNode")),
-			connect.WithClientOptions(opts...),
-		),
-		listHosts: connect.NewClient[v1.ListHostsRequest, v1.ListHostsResponse](
-			httpClient,
-			baseURL+ClusterServiceListHostsProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("ListHosts")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listLinks: connect.NewClient[v1.ListLinksRequest, v1.ListLinksResponse](
-			httpClient,
-			baseURL+ClusterServiceListLinksProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("ListLinks")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		openLink: connect.NewClient[v1.OpenLinkRequest, v1.Link](
-			httpClient,
-			baseURL+ClusterServiceOpenLinkProcedure,
-			connect.WithSchema(clusterServiceMethods.ByName("OpenLink")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// clusterServiceClient implements ClusterServiceClient.
-type clusterServiceClient struct {
-	listNodes    *connect.Client[v1.ListNodesRequest, v1.ListNodesResponse]
-	getNode      *connect.Client[v1.GetNodeRequest, v1.Node]
-	drainNode    *connect.Client[v1.DrainNodeRequest, v1.Node]
-	cordonNode   *connect.Client[v1.CordonNodeRequest, v1.Node]
-	uncordonNode *connect.Client[v1.UncordonNodeRequest, v1.Node]
-	deleteNode   *connect.Client[v1.DeleteNodeRequest, v1.DeleteNodeResponse]
-	listHosts    *connect.Client[v1.ListHostsRequest, v1.ListHostsResponse]
-	listLinks    *connect.Client[v1.ListLinksRequest, v1.ListLinksResponse]
-	openLink     *connect.Client[v1.OpenLinkRequest, v1.Link]
-}
-
-// ListNodes calls godwit.v1.ClusterService.ListNodes.
-func (c *clusterServiceClient) ListNodes(ctx context.Context, req *connect.Request[v1.ListNodesRequest]) (*connect.Response[v1.ListNodesResponse], error) {
-	return c.listNodes.CallUnary(ctx, req)
-}
-
-// GetNode calls godwit.v1.ClusterService.GetNode.
-func (c *clusterServiceClient) GetNode(ctx context.Context, req *connect.Request[v1.GetNodeRequest]) (*connect.Response[v1.Node], error) {
-	return c.getNode.CallUnary(ctx, req)
-}
-
-// DrainNode calls godwit.v1.ClusterService.DrainNode.
-func (c *clusterServiceClient) DrainNode(ctx context.Context, req *connect.Request[v1.DrainNodeRequest]) (*connect.Response[v1.Node], error) {
-	return c.drainNode.CallUnary(ctx, req)
-}
-
-// CordonNode calls godwit.v1.ClusterService.CordonNode.
-func (c *clusterServiceClient) CordonNode(ctx context.Context, req *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error) {
-	return c.cordonNode.CallUnary(ctx, req)
-}
-
-// UncordonNode calls godwit.v1.ClusterService.UncordonNode.
-func (c *clusterServiceClient) UncordonNode(ctx context.Context, req *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error) {
-	return c.uncordonNode.CallUnary(ctx, req)
-}
-
-// DeleteNode calls godwit.v1.ClusterService.DeleteNode.
-func (c *clusterServiceClient) DeleteNode(ctx context.Context, req *connect.Request[v1.DeleteNodeRequest]) (*connect.Response[v1.DeleteNodeResponse], error) {
-	return c.deleteNode.CallUnary(ctx, req)
-}
-
-// ListHosts calls godwit.v1.ClusterService.ListHosts.
-func (c *clusterServiceClient) ListHosts(ctx context.Context, req *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error) {
-	return c.listHosts.CallUnary(ctx, req)
-}
-
-// ListLinks calls godwit.v1.ClusterService.ListLinks.
-func (c *clusterServiceClient) ListLinks(ctx context.Context, req *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error) {
-	return c.listLinks.CallUnary(ctx, req)
-}
-
-// OpenLink calls godwit.v1.ClusterService.OpenLink.
-func (c *clusterServiceClient) OpenLink(ctx context.Context, req *connect.Request[v1.OpenLinkRequest]) (*connect.Response[v1.Link], error) {
-	return c.openLink.CallUnary(ctx, req)
+// NewClusterServiceClient constructs a client for the godwit.v1.ClusterService service. Multiple
+// service clients may share a single connect.Client.
+func NewClusterServiceClient(client *connect.Client) ClusterServiceClient {
+	return &clusterServiceClient{client: client}
 }
 
 // ClusterServiceHandler is an implementation of the godwit.v1.ClusterService service.
 type ClusterServiceHandler interface {
 	// Lists the members by name, including members that died recently.
-	ListNodes(context.Context, *connect.Request[v1.ListNodesRequest]) (*connect.Response[v1.ListNodesResponse], error)
-	GetNode(context.Context, *connect.Request[v1.GetNodeRequest]) (*connect.Response[v1.Node], error)
+	ListNodes(context.Context, *v1.ListNodesRequest) (*v1.ListNodesResponse, error)
+	GetNode(context.Context, *v1.GetNodeRequest) (*v1.Node, error)
 	// Makes a node hand all its work to other nodes, and responds when the node has none left, which
 	// may take minutes. The drain continues if the caller disconnects; repeating the call waits for
 	// the same drain.
-	DrainNode(context.Context, *connect.Request[v1.DrainNodeRequest]) (*connect.Response[v1.Node], error)
+	DrainNode(context.Context, *v1.DrainNodeRequest) (*v1.Node, error)
 	// Stops a node from receiving new work, and moves its work to other nodes. If no other node can
 	// take the work, the node finishes its running transfers and pauses the rest.
-	CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error)
+	CordonNode(context.Context, *v1.CordonNodeRequest) (*v1.Node, error)
 	// Undoes CordonNode and DrainNode.
-	UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error)
+	UncordonNode(context.Context, *v1.UncordonNodeRequest) (*v1.Node, error)
 	// Removes a dead node from the lists. It fails for a node that is running, and succeeds for one that
 	// was stopped or already removed. A removed node joins the cluster again if it is started.
-	DeleteNode(context.Context, *connect.Request[v1.DeleteNodeRequest]) (*connect.Response[v1.DeleteNodeResponse], error)
+	DeleteNode(context.Context, *v1.DeleteNodeRequest) (*v1.DeleteNodeResponse, error)
 	// Lists the servers and buckets that the cluster has used in about the last minute, ordered by name.
-	ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error)
+	ListHosts(context.Context, *v1.ListHostsRequest) (*v1.ListHostsResponse, error)
 	// Lists the network links in the configuration of the responding node, ordered by name.
-	ListLinks(context.Context, *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error)
+	ListLinks(context.Context, *v1.ListLinksRequest) (*v1.ListLinksResponse, error)
 	// Lets all transfers use a link for some time, regardless of the link's schedule and their cost
 	// policies. The rate and the budget of the link still apply. A name that is not in the
 	// configuration fails with link.not_found.
-	OpenLink(context.Context, *connect.Request[v1.OpenLinkRequest]) (*connect.Response[v1.Link], error)
+	OpenLink(context.Context, *v1.OpenLinkRequest) (*v1.Link, error)
 }
 
-// NewClusterServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewClusterServiceHandler(svc ClusterServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	clusterServiceMethods := v1.File_godwit_v1_cluster_proto.Services().ByName("ClusterService").Methods()
-	clusterServiceListNodesHandler := connect.NewUnaryHandler(
-		ClusterServiceListNodesProcedure,
-		svc.ListNodes,
-		connect.WithSchema(clusterServiceMethods.ByName("ListNodes")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
+// RegisterClusterServiceHandler registers svc as the godwit.v1.ClusterService implementation on
+// server.
+func RegisterClusterServiceHandler(server *connect.Server, svc ClusterServiceHandler) {
+	adapter := clusterServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: clusterServiceListNodesSpec(), Handler: adapter.listNodes},
+		connect.Method{Spec: clusterServiceGetNodeSpec(), Handler: adapter.getNode},
+		connect.Method{Spec: clusterServiceDrainNodeSpec(), Handler: adapter.drainNode},
+		connect.Method{Spec: clusterServiceCordonNodeSpec(), Handler: adapter.cordonNode},
+		connect.Method{Spec: clusterServiceUncordonNodeSpec(), Handler: adapter.uncordonNode},
+		connect.Method{Spec: clusterServiceDeleteNodeSpec(), Handler: adapter.deleteNode},
+		connect.Method{Spec: clusterServiceListHostsSpec(), Handler: adapter.listHosts},
+		connect.Method{Spec: clusterServiceListLinksSpec(), Handler: adapter.listLinks},
+		connect.Method{Spec: clusterServiceOpenLinkSpec(), Handler: adapter.openLink},
 	)
-	clusterServiceGetNodeHandler := connect.NewUnaryHandler(
-		ClusterServiceGetNodeProcedure,
-		svc.GetNode,
-		connect.WithSchema(clusterServiceMethods.ByName("GetNode")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceDrainNodeHandler := connect.NewUnaryHandler(
-		ClusterServiceDrainNodeProcedure,
-		svc.DrainNode,
-		connect.WithSchema(clusterServiceMethods.ByName("DrainNode")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceCordonNodeHandler := connect.NewUnaryHandler(
-		ClusterServiceCordonNodeProcedure,
-		svc.CordonNode,
-		connect.WithSchema(clusterServiceMethods.ByName("CordonNode")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceUncordonNodeHandler := connect.NewUnaryHandler(
-		ClusterServiceUncordonNodeProcedure,
-		svc.UncordonNode,
-		connect.WithSchema(clusterServiceMethods.ByName("UncordonNode")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceDeleteNodeHandler := connect.NewUnaryHandler(
-		ClusterServiceDeleteNodeProcedure,
-		svc.DeleteNode,
-		connect.WithSchema(clusterServiceMethods.ByName("DeleteNode")),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceListHostsHandler := connect.NewUnaryHandler(
-		ClusterServiceListHostsProcedure,
-		svc.ListHosts,
-		connect.WithSchema(clusterServiceMethods.ByName("ListHosts")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceListLinksHandler := connect.NewUnaryHandler(
-		ClusterServiceListLinksProcedure,
-		svc.ListLinks,
-		connect.WithSchema(clusterServiceMethods.ByName("ListLinks")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	clusterServiceOpenLinkHandler := connect.NewUnaryHandler(
-		ClusterServiceOpenLinkProcedure,
-		svc.OpenLink,
-		connect.WithSchema(clusterServiceMethods.ByName("OpenLink")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.ClusterService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ClusterServiceListNodesProcedure:
-			clusterServiceListNodesHandler.ServeHTTP(w, r)
-		case ClusterServiceGetNodeProcedure:
-			clusterServiceGetNodeHandler.ServeHTTP(w, r)
-		case ClusterServiceDrainNodeProcedure:
-			clusterServiceDrainNodeHandler.ServeHTTP(w, r)
-		case ClusterServiceCordonNodeProcedure:
-			clusterServiceCordonNodeHandler.ServeHTTP(w, r)
-		case ClusterServiceUncordonNodeProcedure:
-			clusterServiceUncordonNodeHandler.ServeHTTP(w, r)
-		case ClusterServiceDeleteNodeProcedure:
-			clusterServiceDeleteNodeHandler.ServeHTTP(w, r)
-		case ClusterServiceListHostsProcedure:
-			clusterServiceListHostsHandler.ServeHTTP(w, r)
-		case ClusterServiceListLinksProcedure:
-			clusterServiceListLinksHandler.ServeHTTP(w, r)
-		case ClusterServiceOpenLinkProcedure:
-			clusterServiceOpenLinkHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedClusterServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedClusterServiceHandler struct{}
 
-func (UnimplementedClusterServiceHandler) ListNodes(context.Context, *connect.Request[v1.ListNodesRequest]) (*connect.Response[v1.ListNodesResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.ListNodes is not implemented"))
+func (UnimplementedClusterServiceHandler) ListNodes(context.Context, *v1.ListNodesRequest) (*v1.ListNodesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.ListNodes is not implemented")
 }
 
-func (UnimplementedClusterServiceHandler) GetNode(context.Context, *connect.Request[v1.GetNodeRequest]) (*connect.Response[v1.Node], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.GetNode is not implemented"))
+func (UnimplementedClusterServiceHandler) GetNode(context.Context, *v1.GetNodeRequest) (*v1.Node, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.GetNode is not implemented")
 }
 
-func (UnimplementedClusterServiceHandler) DrainNode(context.Context, *connect.Request[v1.DrainNodeRequest]) (*connect.Response[v1.Node], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.DrainNode is not implemented"))
+func (UnimplementedClusterServiceHandler) DrainNode(context.Context, *v1.DrainNodeRequest) (*v1.Node, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.DrainNode is not implemented")
 }
 
-func (UnimplementedClusterServiceHandler) CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.CordonNode is not implemented"))
+func (UnimplementedClusterServiceHandler) CordonNode(context.Context, *v1.CordonNodeRequest) (*v1.Node, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.CordonNode is not implemented")
 }
 
-func (UnimplementedClusterServiceHandler) UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.UncordonNode is not implemented"))
+func (UnimplementedClusterServiceHandler) UncordonNode(context.Context, *v1.UncordonNodeRequest) (*v1.Node, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.UncordonNode is not implemented")
 }
 
-func (UnimplementedClusterServiceHandler) DeleteNode(context.Context, *connect.Request[v1.DeleteNodeRequest]) (*connect.Response[v1.DeleteNodeResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.DeleteNode is not implemented"))
+func (UnimplementedClusterServiceHandler) DeleteNode(context.Context, *v1.DeleteNodeRequest) (*v1.DeleteNodeResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.DeleteNode is not implemented")
 }
 
-func (UnimplementedClusterServiceHandler) ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.ListHosts is not implemented"))
+func (UnimplementedClusterServiceHandler) ListHosts(context.Context, *v1.ListHostsRequest) (*v1.ListHostsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.ListHosts is not implemented")
 }
 
-func (UnimplementedClusterServiceHandler) ListLinks(context.Context, *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.ListLinks is not implemented"))
+func (UnimplementedClusterServiceHandler) ListLinks(context.Context, *v1.ListLinksRequest) (*v1.ListLinksResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.ListLinks is not implemented")
 }
 
-func (UnimplementedClusterServiceHandler) OpenLink(context.Context, *connect.Request[v1.OpenLinkRequest]) (*connect.Response[v1.Link], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.OpenLink is not implemented"))
+func (UnimplementedClusterServiceHandler) OpenLink(context.Context, *v1.OpenLinkRequest) (*v1.Link, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.ClusterService.OpenLink is not implemented")
+}
+
+type clusterServiceClient struct {
+	client *connect.Client
+}
+
+func (c *clusterServiceClient) ListNodes(ctx context.Context, req *v1.ListNodesRequest) (*v1.ListNodesResponse, error) {
+	var res v1.ListNodesResponse
+	if err := c.client.CallUnary(ctx, clusterServiceListNodesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) GetNode(ctx context.Context, req *v1.GetNodeRequest) (*v1.Node, error) {
+	var res v1.Node
+	if err := c.client.CallUnary(ctx, clusterServiceGetNodeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) DrainNode(ctx context.Context, req *v1.DrainNodeRequest) (*v1.Node, error) {
+	var res v1.Node
+	if err := c.client.CallUnary(ctx, clusterServiceDrainNodeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) CordonNode(ctx context.Context, req *v1.CordonNodeRequest) (*v1.Node, error) {
+	var res v1.Node
+	if err := c.client.CallUnary(ctx, clusterServiceCordonNodeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) UncordonNode(ctx context.Context, req *v1.UncordonNodeRequest) (*v1.Node, error) {
+	var res v1.Node
+	if err := c.client.CallUnary(ctx, clusterServiceUncordonNodeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) DeleteNode(ctx context.Context, req *v1.DeleteNodeRequest) (*v1.DeleteNodeResponse, error) {
+	var res v1.DeleteNodeResponse
+	if err := c.client.CallUnary(ctx, clusterServiceDeleteNodeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) ListHosts(ctx context.Context, req *v1.ListHostsRequest) (*v1.ListHostsResponse, error) {
+	var res v1.ListHostsResponse
+	if err := c.client.CallUnary(ctx, clusterServiceListHostsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) ListLinks(ctx context.Context, req *v1.ListLinksRequest) (*v1.ListLinksResponse, error) {
+	var res v1.ListLinksResponse
+	if err := c.client.CallUnary(ctx, clusterServiceListLinksSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *clusterServiceClient) OpenLink(ctx context.Context, req *v1.OpenLinkRequest) (*v1.Link, error) {
+	var res v1.Link
+	if err := c.client.CallUnary(ctx, clusterServiceOpenLinkSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type clusterServiceHandler struct{ svc ClusterServiceHandler }
+
+func (h clusterServiceHandler) listNodes(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListNodesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListNodes(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) getNode(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetNodeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetNode(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) drainNode(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DrainNodeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DrainNode(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) cordonNode(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CordonNodeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CordonNode(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) uncordonNode(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UncordonNodeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UncordonNode(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) deleteNode(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteNodeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteNode(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) listHosts(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListHostsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListHosts(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) listLinks(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListLinksRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListLinks(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h clusterServiceHandler) openLink(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.OpenLinkRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.OpenLink(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -5,338 +5,381 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// CompletionServiceName is the fully-qualified name of the CompletionService service.
 	CompletionServiceName = "godwit.v1.CompletionService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// CompletionServiceCreateCompletionGroupProcedure is the fully-qualified name of the
-	// CompletionService's CreateCompletionGroup RPC.
+	// CompletionServiceCreateCompletionGroupProcedure is the procedure name of the CompletionService's
+	// CreateCompletionGroup RPC.
 	CompletionServiceCreateCompletionGroupProcedure = "/godwit.v1.CompletionService/CreateCompletionGroup"
-	// CompletionServiceGetCompletionGroupProcedure is the fully-qualified name of the
-	// CompletionService's GetCompletionGroup RPC.
+	// CompletionServiceGetCompletionGroupProcedure is the procedure name of the CompletionService's
+	// GetCompletionGroup RPC.
 	CompletionServiceGetCompletionGroupProcedure = "/godwit.v1.CompletionService/GetCompletionGroup"
-	// CompletionServiceListCompletionGroupsProcedure is the fully-qualified name of the
-	// CompletionService's ListCompletionGroups RPC.
+	// CompletionServiceListCompletionGroupsProcedure is the procedure name of the CompletionService's
+	// ListCompletionGroups RPC.
 	CompletionServiceListCompletionGroupsProcedure = "/godwit.v1.CompletionService/ListCompletionGroups"
-	// CompletionServiceAddTransfersProcedure is the fully-qualified name of the CompletionService's
+	// CompletionServiceAddTransfersProcedure is the procedure name of the CompletionService's
 	// AddTransfers RPC.
 	CompletionServiceAddTransfersProcedure = "/godwit.v1.CompletionService/AddTransfers"
-	// CompletionServiceEnableCompletionGroupProcedure is the fully-qualified name of the
-	// CompletionService's EnableCompletionGroup RPC.
+	// CompletionServiceEnableCompletionGroupProcedure is the procedure name of the CompletionService's
+	// EnableCompletionGroup RPC.
 	CompletionServiceEnableCompletionGroupProcedure = "/godwit.v1.CompletionService/EnableCompletionGroup"
-	// CompletionServiceCancelCompletionGroupProcedure is the fully-qualified name of the
-	// CompletionService's CancelCompletionGroup RPC.
+	// CompletionServiceCancelCompletionGroupProcedure is the procedure name of the CompletionService's
+	// CancelCompletionGroup RPC.
 	CompletionServiceCancelCompletionGroupProcedure = "/godwit.v1.CompletionService/CancelCompletionGroup"
-	// CompletionServiceRetryCompletionGroupProcedure is the fully-qualified name of the
-	// CompletionService's RetryCompletionGroup RPC.
+	// CompletionServiceRetryCompletionGroupProcedure is the procedure name of the CompletionService's
+	// RetryCompletionGroup RPC.
 	CompletionServiceRetryCompletionGroupProcedure = "/godwit.v1.CompletionService/RetryCompletionGroup"
-	// CompletionServiceDeleteCompletionGroupProcedure is the fully-qualified name of the
-	// CompletionService's DeleteCompletionGroup RPC.
+	// CompletionServiceDeleteCompletionGroupProcedure is the procedure name of the CompletionService's
+	// DeleteCompletionGroup RPC.
 	CompletionServiceDeleteCompletionGroupProcedure = "/godwit.v1.CompletionService/DeleteCompletionGroup"
+)
+
+var (
+	completionServiceCreateCompletionGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods().ByName("CreateCompletionGroup"),
+			Procedure:  CompletionServiceCreateCompletionGroupProcedure,
+		}
+	})
+	completionServiceGetCompletionGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods().ByName("GetCompletionGroup"),
+			Procedure:        CompletionServiceGetCompletionGroupProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	completionServiceListCompletionGroupsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods().ByName("ListCompletionGroups"),
+			Procedure:        CompletionServiceListCompletionGroupsProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	completionServiceAddTransfersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods().ByName("AddTransfers"),
+			Procedure:  CompletionServiceAddTransfersProcedure,
+		}
+	})
+	completionServiceEnableCompletionGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods().ByName("EnableCompletionGroup"),
+			Procedure:  CompletionServiceEnableCompletionGroupProcedure,
+		}
+	})
+	completionServiceCancelCompletionGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods().ByName("CancelCompletionGroup"),
+			Procedure:  CompletionServiceCancelCompletionGroupProcedure,
+		}
+	})
+	completionServiceRetryCompletionGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods().ByName("RetryCompletionGroup"),
+			Procedure:  CompletionServiceRetryCompletionGroupProcedure,
+		}
+	})
+	completionServiceDeleteCompletionGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods().ByName("DeleteCompletionGroup"),
+			Procedure:  CompletionServiceDeleteCompletionGroupProcedure,
+		}
+	})
 )
 
 // CompletionServiceClient is a client for the godwit.v1.CompletionService service.
 type CompletionServiceClient interface {
 	// Creates a completion group. Idempotent by id: the same settings return the existing group, and
 	// different settings fail with id.conflict.
-	CreateCompletionGroup(context.Context, *connect.Request[v1.CreateCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	GetCompletionGroup(context.Context, *connect.Request[v1.GetCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	ListCompletionGroups(context.Context, *connect.Request[v1.ListCompletionGroupsRequest]) (*connect.Response[v1.ListCompletionGroupsResponse], error)
+	CreateCompletionGroup(context.Context, *v1.CreateCompletionGroupRequest) (*v1.CompletionGroup, error)
+	GetCompletionGroup(context.Context, *v1.GetCompletionGroupRequest) (*v1.CompletionGroup, error)
+	ListCompletionGroups(context.Context, *v1.ListCompletionGroupsRequest) (*v1.ListCompletionGroupsResponse, error)
 	// Adds existing transfers to a group. Fails with completion.enabled once the group is enabled.
-	AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error)
+	AddTransfers(context.Context, *v1.AddTransfersRequest) (*v1.CompletionGroup, error)
 	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
-	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
+	EnableCompletionGroup(context.Context, *v1.EnableCompletionGroupRequest) (*v1.CompletionGroup, error)
 	// Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no
 	// notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if
 	// the task may have started or the group has ended. For a TRIGGERED group whose command is still waiting for its
 	// first attempt, it cancels that task.
-	CancelCompletionGroup(context.Context, *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
+	CancelCompletionGroup(context.Context, *v1.CancelCompletionGroupRequest) (*v1.CompletionGroup, error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
 	// retries those members, enables the new group and returns it. The new group also takes the members that
 	// have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too
 	// many members were canceled or removed to meet the policy. A large group is still OPEN when the call returns.
-	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
+	RetryCompletionGroup(context.Context, *v1.RetryCompletionGroupRequest) (*v1.CompletionGroup, error)
 	// Fails with state.conflict if the group has members and has not ended.
-	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
+	DeleteCompletionGroup(context.Context, *v1.DeleteCompletionGroupRequest) (*v1.DeleteCompletionGroupResponse, error)
 }
 
-// NewCompletionServiceClient constructs a client for the godwit.v1.CompletionService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewCompletionServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) CompletionServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	completionServiceMethods := v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods()
-	return &completionServiceClient{
-		createCompletionGroup: connect.NewClient[v1.CreateCompletionGroupRequest, v1.CompletionGroup](
-			httpClient,
-			baseURL+CompletionServiceCreateCompletionGroupProcedure,
-			connect.WithSchema(completionServiceMethods.ByName("CreateCompletionGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		getCompletionGroup: connect.NewClient[v1.GetCompletionGroupRequest, v1.CompletionGroup](
-			httpClient,
-			baseURL+CompletionServiceGetCompletionGroupProcedure,
-			connect.WithSchema(completionServiceMethods.ByName("GetCompletionGroup")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listCompletionGroups: connect.NewClient[v1.ListCompletionGroupsRequest, v1.ListCompletionGroupsResponse](
-			httpClient,
-			baseURL+CompletionServiceListCompletionGroupsProcedure,
-			connect.WithSchema(completionServiceMethods.ByName("ListCompletionGroups")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		addTransfers: connect.NewClient[v1.AddTransfersRequest, v1.CompletionGroup](
-			httpClient,
-			baseURL+CompletionServiceAddTransfersProcedure,
-			connect.WithSchema(completionServiceMethods.ByName("AddTransfers")),
-			connect.WithClientOptions(opts...),
-		),
-		enableCompletionGroup: connect.NewClient[v1.EnableCompletionGroupRequest, v1.CompletionGroup](
-			httpClient,
-			baseURL+CompletionServiceEnableCompletionGroupProcedure,
-			connect.WithSchema(completionServiceMethods.ByName("EnableCompletionGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		cancelCompletionGroup: connect.NewClient[v1.CancelCompletionGroupRequest, v1.CompletionGroup](
-			httpClient,
-			baseURL+CompletionServiceCancelCompletionGroupProcedure,
-			connect.WithSchema(completionServiceMethods.ByName("CancelCompletionGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		retryCompletionGroup: connect.NewClient[v1.RetryCompletionGroupRequest, v1.CompletionGroup](
-			httpClient,
-			baseURL+CompletionServiceRetryCompletionGroupProcedure,
-			connect.WithSchema(completionServiceMethods.ByName("RetryCompletionGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteCompletionGroup: connect.NewClient[v1.DeleteCompletionGroupRequest, v1.DeleteCompletionGroupResponse](
-			httpClient,
-			baseURL+CompletionServiceDeleteCompletionGroupProcedure,
-			connect.WithSchema(completionServiceMethods.ByName("DeleteCompletionGroup")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// completionServiceClient implements CompletionServiceClient.
-type completionServiceClient struct {
-	createCompletionGroup *connect.Client[v1.CreateCompletionGroupRequest, v1.CompletionGroup]
-	getCompletionGroup    *connect.Client[v1.GetCompletionGroupRequest, v1.CompletionGroup]
-	listCompletionGroups  *connect.Client[v1.ListCompletionGroupsRequest, v1.ListCompletionGroupsResponse]
-	addTransfers          *connect.Client[v1.AddTransfersRequest, v1.CompletionGroup]
-	enableCompletionGroup *connect.Client[v1.EnableCompletionGroupRequest, v1.CompletionGroup]
-	cancelCompletionGroup *connect.Client[v1.CancelCompletionGroupRequest, v1.CompletionGroup]
-	retryCompletionGroup  *connect.Client[v1.RetryCompletionGroupRequest, v1.CompletionGroup]
-	deleteCompletionGroup *connect.Client[v1.DeleteCompletionGroupRequest, v1.DeleteCompletionGroupResponse]
-}
-
-// CreateCompletionGroup calls godwit.v1.CompletionService.CreateCompletionGroup.
-func (c *completionServiceClient) CreateCompletionGroup(ctx context.Context, req *connect.Request[v1.CreateCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return c.createCompletionGroup.CallUnary(ctx, req)
-}
-
-// GetCompletionGroup calls godwit.v1.CompletionService.GetCompletionGroup.
-func (c *completionServiceClient) GetCompletionGroup(ctx context.Context, req *connect.Request[v1.GetCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return c.getCompletionGroup.CallUnary(ctx, req)
-}
-
-// ListCompletionGroups calls godwit.v1.CompletionService.ListCompletionGroups.
-func (c *completionServiceClient) ListCompletionGroups(ctx context.Context, req *connect.Request[v1.ListCompletionGroupsRequest]) (*connect.Response[v1.ListCompletionGroupsResponse], error) {
-	return c.listCompletionGroups.CallUnary(ctx, req)
-}
-
-// AddTransfers calls godwit.v1.CompletionService.AddTransfers.
-func (c *completionServiceClient) AddTransfers(ctx context.Context, req *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return c.addTransfers.CallUnary(ctx, req)
-}
-
-// EnableCompletionGroup calls godwit.v1.CompletionService.EnableCompletionGroup.
-func (c *completionServiceClient) EnableCompletionGroup(ctx context.Context, req *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return c.enableCompletionGroup.CallUnary(ctx, req)
-}
-
-// CancelCompletionGroup calls godwit.v1.CompletionService.CancelCompletionGroup.
-func (c *completionServiceClient) CancelCompletionGroup(ctx context.Context, req *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return c.cancelCompletionGroup.CallUnary(ctx, req)
-}
-
-// RetryCompletionGroup calls godwit.v1.CompletionService.RetryCompletionGroup.
-func (c *completionServiceClient) RetryCompletionGroup(ctx context.Context, req *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return c.retryCompletionGroup.CallUnary(ctx, req)
-}
-
-// DeleteCompletionGroup calls godwit.v1.CompletionService.DeleteCompletionGroup.
-func (c *completionServiceClient) DeleteCompletionGroup(ctx context.Context, req *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error) {
-	return c.deleteCompletionGroup.CallUnary(ctx, req)
+// NewCompletionServiceClient constructs a client for the godwit.v1.CompletionService service.
+// Multiple service clients may share a single connect.Client.
+func NewCompletionServiceClient(client *connect.Client) CompletionServiceClient {
+	return &completionServiceClient{client: client}
 }
 
 // CompletionServiceHandler is an implementation of the godwit.v1.CompletionService service.
 type CompletionServiceHandler interface {
 	// Creates a completion group. Idempotent by id: the same settings return the existing group, and
 	// different settings fail with id.conflict.
-	CreateCompletionGroup(context.Context, *connect.Request[v1.CreateCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	GetCompletionGroup(context.Context, *connect.Request[v1.GetCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	ListCompletionGroups(context.Context, *connect.Request[v1.ListCompletionGroupsRequest]) (*connect.Response[v1.ListCompletionGroupsResponse], error)
+	CreateCompletionGroup(context.Context, *v1.CreateCompletionGroupRequest) (*v1.CompletionGroup, error)
+	GetCompletionGroup(context.Context, *v1.GetCompletionGroupRequest) (*v1.CompletionGroup, error)
+	ListCompletionGroups(context.Context, *v1.ListCompletionGroupsRequest) (*v1.ListCompletionGroupsResponse, error)
 	// Adds existing transfers to a group. Fails with completion.enabled once the group is enabled.
-	AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error)
+	AddTransfers(context.Context, *v1.AddTransfersRequest) (*v1.CompletionGroup, error)
 	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
-	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
+	EnableCompletionGroup(context.Context, *v1.EnableCompletionGroupRequest) (*v1.CompletionGroup, error)
 	// Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no
 	// notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if
 	// the task may have started or the group has ended. For a TRIGGERED group whose command is still waiting for its
 	// first attempt, it cancels that task.
-	CancelCompletionGroup(context.Context, *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
+	CancelCompletionGroup(context.Context, *v1.CancelCompletionGroupRequest) (*v1.CompletionGroup, error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
 	// retries those members, enables the new group and returns it. The new group also takes the members that
 	// have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too
 	// many members were canceled or removed to meet the policy. A large group is still OPEN when the call returns.
-	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
+	RetryCompletionGroup(context.Context, *v1.RetryCompletionGroupRequest) (*v1.CompletionGroup, error)
 	// Fails with state.conflict if the group has members and has not ended.
-	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
+	DeleteCompletionGroup(context.Context, *v1.DeleteCompletionGroupRequest) (*v1.DeleteCompletionGroupResponse, error)
 }
 
-// NewCompletionServiceHandler builds an HTTP handler from the service implementation. It returns
-// the path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewCompletionServiceHandler(svc CompletionServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	completionServiceMethods := v1.File_godwit_v1_completion_proto.Services().ByName("CompletionService").Methods()
-	completionServiceCreateCompletionGroupHandler := connect.NewUnaryHandler(
-		CompletionServiceCreateCompletionGroupProcedure,
-		svc.CreateCompletionGroup,
-		connect.WithSchema(completionServiceMethods.ByName("CreateCompletionGroup")),
-		connect.WithHandlerOptions(opts...),
+// RegisterCompletionServiceHandler registers svc as the godwit.v1.CompletionService implementation
+// on server.
+func RegisterCompletionServiceHandler(server *connect.Server, svc CompletionServiceHandler) {
+	adapter := completionServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: completionServiceCreateCompletionGroupSpec(), Handler: adapter.createCompletionGroup},
+		connect.Method{Spec: completionServiceGetCompletionGroupSpec(), Handler: adapter.getCompletionGroup},
+		connect.Method{Spec: completionServiceListCompletionGroupsSpec(), Handler: adapter.listCompletionGroups},
+		connect.Method{Spec: completionServiceAddTransfersSpec(), Handler: adapter.addTransfers},
+		connect.Method{Spec: completionServiceEnableCompletionGroupSpec(), Handler: adapter.enableCompletionGroup},
+		connect.Method{Spec: completionServiceCancelCompletionGroupSpec(), Handler: adapter.cancelCompletionGroup},
+		connect.Method{Spec: completionServiceRetryCompletionGroupSpec(), Handler: adapter.retryCompletionGroup},
+		connect.Method{Spec: completionServiceDeleteCompletionGroupSpec(), Handler: adapter.deleteCompletionGroup},
 	)
-	completionServiceGetCompletionGroupHandler := connect.NewUnaryHandler(
-		CompletionServiceGetCompletionGroupProcedure,
-		svc.GetCompletionGroup,
-		connect.WithSchema(completionServiceMethods.ByName("GetCompletionGroup")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	completionServiceListCompletionGroupsHandler := connect.NewUnaryHandler(
-		CompletionServiceListCompletionGroupsProcedure,
-		svc.ListCompletionGroups,
-		connect.WithSchema(completionServiceMethods.ByName("ListCompletionGroups")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	completionServiceAddTransfersHandler := connect.NewUnaryHandler(
-		CompletionServiceAddTransfersProcedure,
-		svc.AddTransfers,
-		connect.WithSchema(completionServiceMethods.ByName("AddTransfers")),
-		connect.WithHandlerOptions(opts...),
-	)
-	completionServiceEnableCompletionGroupHandler := connect.NewUnaryHandler(
-		CompletionServiceEnableCompletionGroupProcedure,
-		svc.EnableCompletionGroup,
-		connect.WithSchema(completionServiceMethods.ByName("EnableCompletionGroup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	completionServiceCancelCompletionGroupHandler := connect.NewUnaryHandler(
-		CompletionServiceCancelCompletionGroupProcedure,
-		svc.CancelCompletionGroup,
-		connect.WithSchema(completionServiceMethods.ByName("CancelCompletionGroup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	completionServiceRetryCompletionGroupHandler := connect.NewUnaryHandler(
-		CompletionServiceRetryCompletionGroupProcedure,
-		svc.RetryCompletionGroup,
-		connect.WithSchema(completionServiceMethods.ByName("RetryCompletionGroup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	completionServiceDeleteCompletionGroupHandler := connect.NewUnaryHandler(
-		CompletionServiceDeleteCompletionGroupProcedure,
-		svc.DeleteCompletionGroup,
-		connect.WithSchema(completionServiceMethods.ByName("DeleteCompletionGroup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.CompletionService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case CompletionServiceCreateCompletionGroupProcedure:
-			completionServiceCreateCompletionGroupHandler.ServeHTTP(w, r)
-		case CompletionServiceGetCompletionGroupProcedure:
-			completionServiceGetCompletionGroupHandler.ServeHTTP(w, r)
-		case CompletionServiceListCompletionGroupsProcedure:
-			completionServiceListCompletionGroupsHandler.ServeHTTP(w, r)
-		case CompletionServiceAddTransfersProcedure:
-			completionServiceAddTransfersHandler.ServeHTTP(w, r)
-		case CompletionServiceEnableCompletionGroupProcedure:
-			completionServiceEnableCompletionGroupHandler.ServeHTTP(w, r)
-		case CompletionServiceCancelCompletionGroupProcedure:
-			completionServiceCancelCompletionGroupHandler.ServeHTTP(w, r)
-		case CompletionServiceRetryCompletionGroupProcedure:
-			completionServiceRetryCompletionGroupHandler.ServeHTTP(w, r)
-		case CompletionServiceDeleteCompletionGroupProcedure:
-			completionServiceDeleteCompletionGroupHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedCompletionServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedCompletionServiceHandler struct{}
 
-func (UnimplementedCompletionServiceHandler) CreateCompletionGroup(context.Context, *connect.Request[v1.CreateCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.CreateCompletionGroup is not implemented"))
+func (UnimplementedCompletionServiceHandler) CreateCompletionGroup(context.Context, *v1.CreateCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.CompletionService.CreateCompletionGroup is not implemented")
 }
 
-func (UnimplementedCompletionServiceHandler) GetCompletionGroup(context.Context, *connect.Request[v1.GetCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.GetCompletionGroup is not implemented"))
+func (UnimplementedCompletionServiceHandler) GetCompletionGroup(context.Context, *v1.GetCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.CompletionService.GetCompletionGroup is not implemented")
 }
 
-func (UnimplementedCompletionServiceHandler) ListCompletionGroups(context.Context, *connect.Request[v1.ListCompletionGroupsRequest]) (*connect.Response[v1.ListCompletionGroupsResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.ListCompletionGroups is not implemented"))
+func (UnimplementedCompletionServiceHandler) ListCompletionGroups(context.Context, *v1.ListCompletionGroupsRequest) (*v1.ListCompletionGroupsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.CompletionService.ListCompletionGroups is not implemented")
 }
 
-func (UnimplementedCompletionServiceHandler) AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.AddTransfers is not implemented"))
+func (UnimplementedCompletionServiceHandler) AddTransfers(context.Context, *v1.AddTransfersRequest) (*v1.CompletionGroup, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.CompletionService.AddTransfers is not implemented")
 }
 
-func (UnimplementedCompletionServiceHandler) EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.EnableCompletionGroup is not implemented"))
+func (UnimplementedCompletionServiceHandler) EnableCompletionGroup(context.Context, *v1.EnableCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.CompletionService.EnableCompletionGroup is not implemented")
 }
 
-func (UnimplementedCompletionServiceHandler) CancelCompletionGroup(context.Context, *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.CancelCompletionGroup is not implemented"))
+func (UnimplementedCompletionServiceHandler) CancelCompletionGroup(context.Context, *v1.CancelCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.CompletionService.CancelCompletionGroup is not implemented")
 }
 
-func (UnimplementedCompletionServiceHandler) RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.RetryCompletionGroup is not implemented"))
+func (UnimplementedCompletionServiceHandler) RetryCompletionGroup(context.Context, *v1.RetryCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.CompletionService.RetryCompletionGroup is not implemented")
 }
 
-func (UnimplementedCompletionServiceHandler) DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.DeleteCompletionGroup is not implemented"))
+func (UnimplementedCompletionServiceHandler) DeleteCompletionGroup(context.Context, *v1.DeleteCompletionGroupRequest) (*v1.DeleteCompletionGroupResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.CompletionService.DeleteCompletionGroup is not implemented")
+}
+
+type completionServiceClient struct {
+	client *connect.Client
+}
+
+func (c *completionServiceClient) CreateCompletionGroup(ctx context.Context, req *v1.CreateCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	var res v1.CompletionGroup
+	if err := c.client.CallUnary(ctx, completionServiceCreateCompletionGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *completionServiceClient) GetCompletionGroup(ctx context.Context, req *v1.GetCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	var res v1.CompletionGroup
+	if err := c.client.CallUnary(ctx, completionServiceGetCompletionGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *completionServiceClient) ListCompletionGroups(ctx context.Context, req *v1.ListCompletionGroupsRequest) (*v1.ListCompletionGroupsResponse, error) {
+	var res v1.ListCompletionGroupsResponse
+	if err := c.client.CallUnary(ctx, completionServiceListCompletionGroupsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *completionServiceClient) AddTransfers(ctx context.Context, req *v1.AddTransfersRequest) (*v1.CompletionGroup, error) {
+	var res v1.CompletionGroup
+	if err := c.client.CallUnary(ctx, completionServiceAddTransfersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *completionServiceClient) EnableCompletionGroup(ctx context.Context, req *v1.EnableCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	var res v1.CompletionGroup
+	if err := c.client.CallUnary(ctx, completionServiceEnableCompletionGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *completionServiceClient) CancelCompletionGroup(ctx context.Context, req *v1.CancelCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	var res v1.CompletionGroup
+	if err := c.client.CallUnary(ctx, completionServiceCancelCompletionGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *completionServiceClient) RetryCompletionGroup(ctx context.Context, req *v1.RetryCompletionGroupRequest) (*v1.CompletionGroup, error) {
+	var res v1.CompletionGroup
+	if err := c.client.CallUnary(ctx, completionServiceRetryCompletionGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *completionServiceClient) DeleteCompletionGroup(ctx context.Context, req *v1.DeleteCompletionGroupRequest) (*v1.DeleteCompletionGroupResponse, error) {
+	var res v1.DeleteCompletionGroupResponse
+	if err := c.client.CallUnary(ctx, completionServiceDeleteCompletionGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type completionServiceHandler struct{ svc CompletionServiceHandler }
+
+func (h completionServiceHandler) createCompletionGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateCompletionGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateCompletionGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h completionServiceHandler) getCompletionGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetCompletionGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetCompletionGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h completionServiceHandler) listCompletionGroups(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListCompletionGroupsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListCompletionGroups(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h completionServiceHandler) addTransfers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AddTransfersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AddTransfers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h completionServiceHandler) enableCompletionGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EnableCompletionGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.EnableCompletionGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h completionServiceHandler) cancelCompletionGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CancelCompletionGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CancelCompletionGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h completionServiceHandler) retryCompletionGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RetryCompletionGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RetryCompletionGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h completionServiceHandler) deleteCompletionGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteCompletionGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteCompletionGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

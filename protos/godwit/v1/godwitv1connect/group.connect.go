@@ -5,321 +5,358 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// GroupServiceName is the fully-qualified name of the GroupService service.
 	GroupServiceName = "godwit.v1.GroupService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// GroupServiceCreateGroupProcedure is the fully-qualified name of the GroupService's CreateGroup
-	// RPC.
+	// GroupServiceCreateGroupProcedure is the procedure name of the GroupService's CreateGroup RPC.
 	GroupServiceCreateGroupProcedure = "/godwit.v1.GroupService/CreateGroup"
-	// GroupServiceGetGroupProcedure is the fully-qualified name of the GroupService's GetGroup RPC.
+	// GroupServiceGetGroupProcedure is the procedure name of the GroupService's GetGroup RPC.
 	GroupServiceGetGroupProcedure = "/godwit.v1.GroupService/GetGroup"
-	// GroupServiceListGroupsProcedure is the fully-qualified name of the GroupService's ListGroups RPC.
+	// GroupServiceListGroupsProcedure is the procedure name of the GroupService's ListGroups RPC.
 	GroupServiceListGroupsProcedure = "/godwit.v1.GroupService/ListGroups"
-	// GroupServiceUpdateGroupProcedure is the fully-qualified name of the GroupService's UpdateGroup
-	// RPC.
+	// GroupServiceUpdateGroupProcedure is the procedure name of the GroupService's UpdateGroup RPC.
 	GroupServiceUpdateGroupProcedure = "/godwit.v1.GroupService/UpdateGroup"
-	// GroupServiceDeleteGroupProcedure is the fully-qualified name of the GroupService's DeleteGroup
-	// RPC.
+	// GroupServiceDeleteGroupProcedure is the procedure name of the GroupService's DeleteGroup RPC.
 	GroupServiceDeleteGroupProcedure = "/godwit.v1.GroupService/DeleteGroup"
-	// GroupServicePauseGroupProcedure is the fully-qualified name of the GroupService's PauseGroup RPC.
+	// GroupServicePauseGroupProcedure is the procedure name of the GroupService's PauseGroup RPC.
 	GroupServicePauseGroupProcedure = "/godwit.v1.GroupService/PauseGroup"
-	// GroupServiceResumeGroupProcedure is the fully-qualified name of the GroupService's ResumeGroup
-	// RPC.
+	// GroupServiceResumeGroupProcedure is the procedure name of the GroupService's ResumeGroup RPC.
 	GroupServiceResumeGroupProcedure = "/godwit.v1.GroupService/ResumeGroup"
-	// GroupServiceMoveTransferProcedure is the fully-qualified name of the GroupService's MoveTransfer
-	// RPC.
+	// GroupServiceMoveTransferProcedure is the procedure name of the GroupService's MoveTransfer RPC.
 	GroupServiceMoveTransferProcedure = "/godwit.v1.GroupService/MoveTransfer"
+)
+
+var (
+	groupServiceCreateGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods().ByName("CreateGroup"),
+			Procedure:  GroupServiceCreateGroupProcedure,
+		}
+	})
+	groupServiceGetGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods().ByName("GetGroup"),
+			Procedure:        GroupServiceGetGroupProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	groupServiceListGroupsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods().ByName("ListGroups"),
+			Procedure:        GroupServiceListGroupsProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	groupServiceUpdateGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods().ByName("UpdateGroup"),
+			Procedure:  GroupServiceUpdateGroupProcedure,
+		}
+	})
+	groupServiceDeleteGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods().ByName("DeleteGroup"),
+			Procedure:  GroupServiceDeleteGroupProcedure,
+		}
+	})
+	groupServicePauseGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods().ByName("PauseGroup"),
+			Procedure:  GroupServicePauseGroupProcedure,
+		}
+	})
+	groupServiceResumeGroupSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods().ByName("ResumeGroup"),
+			Procedure:  GroupServiceResumeGroupProcedure,
+		}
+	})
+	groupServiceMoveTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods().ByName("MoveTransfer"),
+			Procedure:  GroupServiceMoveTransferProcedure,
+		}
+	})
 )
 
 // GroupServiceClient is a client for the godwit.v1.GroupService service.
 type GroupServiceClient interface {
 	// Creates a group. Idempotent by name: the same settings return the existing group, and different
 	// settings fail with id.conflict.
-	CreateGroup(context.Context, *connect.Request[v1.CreateGroupRequest]) (*connect.Response[v1.Group], error)
-	GetGroup(context.Context, *connect.Request[v1.GetGroupRequest]) (*connect.Response[v1.Group], error)
-	ListGroups(context.Context, *connect.Request[v1.ListGroupsRequest]) (*connect.Response[v1.ListGroupsResponse], error)
+	CreateGroup(context.Context, *v1.CreateGroupRequest) (*v1.Group, error)
+	GetGroup(context.Context, *v1.GetGroupRequest) (*v1.Group, error)
+	ListGroups(context.Context, *v1.ListGroupsRequest) (*v1.ListGroupsResponse, error)
 	// Changes the fields that are set in the request.
-	UpdateGroup(context.Context, *connect.Request[v1.UpdateGroupRequest]) (*connect.Response[v1.Group], error)
+	UpdateGroup(context.Context, *v1.UpdateGroupRequest) (*v1.Group, error)
 	// Fails with state.conflict if a member has not ended.
-	DeleteGroup(context.Context, *connect.Request[v1.DeleteGroupRequest]) (*connect.Response[v1.DeleteGroupResponse], error)
+	DeleteGroup(context.Context, *v1.DeleteGroupRequest) (*v1.DeleteGroupResponse, error)
 	// Keeps all members from running. Running members stop and keep their bytes.
-	PauseGroup(context.Context, *connect.Request[v1.PauseGroupRequest]) (*connect.Response[v1.Group], error)
-	ResumeGroup(context.Context, *connect.Request[v1.ResumeGroupRequest]) (*connect.Response[v1.Group], error)
+	PauseGroup(context.Context, *v1.PauseGroupRequest) (*v1.Group, error)
+	ResumeGroup(context.Context, *v1.ResumeGroupRequest) (*v1.Group, error)
 	// Changes the order of the members.
-	MoveTransfer(context.Context, *connect.Request[v1.MoveTransferRequest]) (*connect.Response[v1.Group], error)
+	MoveTransfer(context.Context, *v1.MoveTransferRequest) (*v1.Group, error)
 }
 
-// NewGroupServiceClient constructs a client for the godwit.v1.GroupService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewGroupServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) GroupServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	groupServiceMethods := v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods()
-	return &groupServiceClient{
-		createGroup: connect.NewClient[v1.CreateGroupRequest, v1.Group](
-			httpClient,
-			baseURL+GroupServiceCreateGroupProcedure,
-			connect.WithSchema(groupServiceMethods.ByName("CreateGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		getGroup: connect.NewClient[v1.GetGroupRequest, v1.Group](
-			httpClient,
-			baseURL+GroupServiceGetGroupProcedure,
-			connect.WithSchema(groupServiceMethods.ByName("GetGroup")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listGroups: connect.NewClient[v1.ListGroupsRequest, v1.ListGroupsResponse](
-			httpClient,
-			baseURL+GroupServiceListGroupsProcedure,
-			connect.WithSchema(groupServiceMethods.ByName("ListGroups")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		updateGroup: connect.NewClient[v1.UpdateGroupRequest, v1.Group](
-			httpClient,
-			baseURL+GroupServiceUpdateGroupProcedure,
-			connect.WithSchema(groupServiceMethods.ByName("UpdateGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteGroup: connect.NewClient[v1.DeleteGroupRequest, v1.DeleteGroupResponse](
-			httpClient,
-			baseURL+GroupServiceDeleteGroupProcedure,
-			connect.WithSchema(groupServiceMethods.ByName("DeleteGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		pauseGroup: connect.NewClient[v1.PauseGroupRequest, v1.Group](
-			httpClient,
-			baseURL+GroupServicePauseGroupProcedure,
-			connect.WithSchema(groupServiceMethods.ByName("PauseGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		resumeGroup: connect.NewClient[v1.ResumeGroupRequest, v1.Group](
-			httpClient,
-			baseURL+GroupServiceResumeGroupProcedure,
-			connect.WithSchema(groupServiceMethods.ByName("ResumeGroup")),
-			connect.WithClientOptions(opts...),
-		),
-		moveTransfer: connect.NewClient[v1.MoveTransferRequest, v1.Group](
-			httpClient,
-			baseURL+GroupServiceMoveTransferProcedure,
-			connect.WithSchema(groupServiceMethods.ByName("MoveTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// groupServiceClient implements GroupServiceClient.
-type groupServiceClient struct {
-	createGroup  *connect.Client[v1.CreateGroupRequest, v1.Group]
-	getGroup     *connect.Client[v1.GetGroupRequest, v1.Group]
-	listGroups   *connect.Client[v1.ListGroupsRequest, v1.ListGroupsResponse]
-	updateGroup  *connect.Client[v1.UpdateGroupRequest, v1.Group]
-	deleteGroup  *connect.Client[v1.DeleteGroupRequest, v1.DeleteGroupResponse]
-	pauseGroup   *connect.Client[v1.PauseGroupRequest, v1.Group]
-	resumeGroup  *connect.Client[v1.ResumeGroupRequest, v1.Group]
-	moveTransfer *connect.Client[v1.MoveTransferRequest, v1.Group]
-}
-
-// CreateGroup calls godwit.v1.GroupService.CreateGroup.
-func (c *groupServiceClient) CreateGroup(ctx context.Context, req *connect.Request[v1.CreateGroupRequest]) (*connect.Response[v1.Group], error) {
-	return c.createGroup.CallUnary(ctx, req)
-}
-
-// GetGroup calls godwit.v1.GroupService.GetGroup.
-func (c *groupServiceClient) GetGroup(ctx context.Context, req *connect.Request[v1.GetGroupRequest]) (*connect.Response[v1.Group], error) {
-	return c.getGroup.CallUnary(ctx, req)
-}
-
-// ListGroups calls godwit.v1.GroupService.ListGroups.
-func (c *groupServiceClient) ListGroups(ctx context.Context, req *connect.Request[v1.ListGroupsRequest]) (*connect.Response[v1.ListGroupsResponse], error) {
-	return c.listGroups.CallUnary(ctx, req)
-}
-
-// UpdateGroup calls godwit.v1.GroupService.UpdateGroup.
-func (c *groupServiceClient) UpdateGroup(ctx context.Context, req *connect.Request[v1.UpdateGroupRequest]) (*connect.Response[v1.Group], error) {
-	return c.updateGroup.CallUnary(ctx, req)
-}
-
-// DeleteGroup calls godwit.v1.GroupService.DeleteGroup.
-func (c *groupServiceClient) DeleteGroup(ctx context.Context, req *connect.Request[v1.DeleteGroupRequest]) (*connect.Response[v1.DeleteGroupResponse], error) {
-	return c.deleteGroup.CallUnary(ctx, req)
-}
-
-// PauseGroup calls godwit.v1.GroupService.PauseGroup.
-func (c *groupServiceClient) PauseGroup(ctx context.Context, req *connect.Request[v1.PauseGroupRequest]) (*connect.Response[v1.Group], error) {
-	return c.pauseGroup.CallUnary(ctx, req)
-}
-
-// ResumeGroup calls godwit.v1.GroupService.ResumeGroup.
-func (c *groupServiceClient) ResumeGroup(ctx context.Context, req *connect.Request[v1.ResumeGroupRequest]) (*connect.Response[v1.Group], error) {
-	return c.resumeGroup.CallUnary(ctx, req)
-}
-
-// MoveTransfer calls godwit.v1.GroupService.MoveTransfer.
-func (c *groupServiceClient) MoveTransfer(ctx context.Context, req *connect.Request[v1.MoveTransferRequest]) (*connect.Response[v1.Group], error) {
-	return c.moveTransfer.CallUnary(ctx, req)
+// NewGroupServiceClient constructs a client for the godwit.v1.GroupService service. Multiple
+// service clients may share a single connect.Client.
+func NewGroupServiceClient(client *connect.Client) GroupServiceClient {
+	return &groupServiceClient{client: client}
 }
 
 // GroupServiceHandler is an implementation of the godwit.v1.GroupService service.
 type GroupServiceHandler interface {
 	// Creates a group. Idempotent by name: the same settings return the existing group, and different
 	// settings fail with id.conflict.
-	CreateGroup(context.Context, *connect.Request[v1.CreateGroupRequest]) (*connect.Response[v1.Group], error)
-	GetGroup(context.Context, *connect.Request[v1.GetGroupRequest]) (*connect.Response[v1.Group], error)
-	ListGroups(context.Context, *connect.Request[v1.ListGroupsRequest]) (*connect.Response[v1.ListGroupsResponse], error)
+	CreateGroup(context.Context, *v1.CreateGroupRequest) (*v1.Group, error)
+	GetGroup(context.Context, *v1.GetGroupRequest) (*v1.Group, error)
+	ListGroups(context.Context, *v1.ListGroupsRequest) (*v1.ListGroupsResponse, error)
 	// Changes the fields that are set in the request.
-	UpdateGroup(context.Context, *connect.Request[v1.UpdateGroupRequest]) (*connect.Response[v1.Group], error)
+	UpdateGroup(context.Context, *v1.UpdateGroupRequest) (*v1.Group, error)
 	// Fails with state.conflict if a member has not ended.
-	DeleteGroup(context.Context, *connect.Request[v1.DeleteGroupRequest]) (*connect.Response[v1.DeleteGroupResponse], error)
+	DeleteGroup(context.Context, *v1.DeleteGroupRequest) (*v1.DeleteGroupResponse, error)
 	// Keeps all members from running. Running members stop and keep their bytes.
-	PauseGroup(context.Context, *connect.Request[v1.PauseGroupRequest]) (*connect.Response[v1.Group], error)
-	ResumeGroup(context.Context, *connect.Request[v1.ResumeGroupRequest]) (*connect.Response[v1.Group], error)
+	PauseGroup(context.Context, *v1.PauseGroupRequest) (*v1.Group, error)
+	ResumeGroup(context.Context, *v1.ResumeGroupRequest) (*v1.Group, error)
 	// Changes the order of the members.
-	MoveTransfer(context.Context, *connect.Request[v1.MoveTransferRequest]) (*connect.Response[v1.Group], error)
+	MoveTransfer(context.Context, *v1.MoveTransferRequest) (*v1.Group, error)
 }
 
-// NewGroupServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewGroupServiceHandler(svc GroupServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	groupServiceMethods := v1.File_godwit_v1_group_proto.Services().ByName("GroupService").Methods()
-	groupServiceCreateGroupHandler := connect.NewUnaryHandler(
-		GroupServiceCreateGroupProcedure,
-		svc.CreateGroup,
-		connect.WithSchema(groupServiceMethods.ByName("CreateGroup")),
-		connect.WithHandlerOptions(opts...),
+// RegisterGroupServiceHandler registers svc as the godwit.v1.GroupService implementation on server.
+func RegisterGroupServiceHandler(server *connect.Server, svc GroupServiceHandler) {
+	adapter := groupServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: groupServiceCreateGroupSpec(), Handler: adapter.createGroup},
+		connect.Method{Spec: groupServiceGetGroupSpec(), Handler: adapter.getGroup},
+		connect.Method{Spec: groupServiceListGroupsSpec(), Handler: adapter.listGroups},
+		connect.Method{Spec: groupServiceUpdateGroupSpec(), Handler: adapter.updateGroup},
+		connect.Method{Spec: groupServiceDeleteGroupSpec(), Handler: adapter.deleteGroup},
+		connect.Method{Spec: groupServicePauseGroupSpec(), Handler: adapter.pauseGroup},
+		connect.Method{Spec: groupServiceResumeGroupSpec(), Handler: adapter.resumeGroup},
+		connect.Method{Spec: groupServiceMoveTransferSpec(), Handler: adapter.moveTransfer},
 	)
-	groupServiceGetGroupHandler := connect.NewUnaryHandler(
-		GroupServiceGetGroupProcedure,
-		svc.GetGroup,
-		connect.WithSchema(groupServiceMethods.ByName("GetGroup")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	groupServiceListGroupsHandler := connect.NewUnaryHandler(
-		GroupServiceListGroupsProcedure,
-		svc.ListGroups,
-		connect.WithSchema(groupServiceMethods.ByName("ListGroups")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	groupServiceUpdateGroupHandler := connect.NewUnaryHandler(
-		GroupServiceUpdateGroupProcedure,
-		svc.UpdateGroup,
-		connect.WithSchema(groupServiceMethods.ByName("UpdateGroup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	groupServiceDeleteGroupHandler := connect.NewUnaryHandler(
-		GroupServiceDeleteGroupProcedure,
-		svc.DeleteGroup,
-		connect.WithSchema(groupServiceMethods.ByName("DeleteGroup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	groupServicePauseGroupHandler := connect.NewUnaryHandler(
-		GroupServicePauseGroupProcedure,
-		svc.PauseGroup,
-		connect.WithSchema(groupServiceMethods.ByName("PauseGroup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	groupServiceResumeGroupHandler := connect.NewUnaryHandler(
-		GroupServiceResumeGroupProcedure,
-		svc.ResumeGroup,
-		connect.WithSchema(groupServiceMethods.ByName("ResumeGroup")),
-		connect.WithHandlerOptions(opts...),
-	)
-	groupServiceMoveTransferHandler := connect.NewUnaryHandler(
-		GroupServiceMoveTransferProcedure,
-		svc.MoveTransfer,
-		connect.WithSchema(groupServiceMethods.ByName("MoveTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.GroupService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case GroupServiceCreateGroupProcedure:
-			groupServiceCreateGroupHandler.ServeHTTP(w, r)
-		case GroupServiceGetGroupProcedure:
-			groupServiceGetGroupHandler.ServeHTTP(w, r)
-		case GroupServiceListGroupsProcedure:
-			groupServiceListGroupsHandler.ServeHTTP(w, r)
-		case GroupServiceUpdateGroupProcedure:
-			groupServiceUpdateGroupHandler.ServeHTTP(w, r)
-		case GroupServiceDeleteGroupProcedure:
-			groupServiceDeleteGroupHandler.ServeHTTP(w, r)
-		case GroupServicePauseGroupProcedure:
-			groupServicePauseGroupHandler.ServeHTTP(w, r)
-		case GroupServiceResumeGroupProcedure:
-			groupServiceResumeGroupHandler.ServeHTTP(w, r)
-		case GroupServiceMoveTransferProcedure:
-			groupServiceMoveTransferHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedGroupServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedGroupServiceHandler struct{}
 
-func (UnimplementedGroupServiceHandler) CreateGroup(context.Context, *connect.Request[v1.CreateGroupRequest]) (*connect.Response[v1.Group], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.GroupService.CreateGroup is not implemented"))
+func (UnimplementedGroupServiceHandler) CreateGroup(context.Context, *v1.CreateGroupRequest) (*v1.Group, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.GroupService.CreateGroup is not implemented")
 }
 
-func (UnimplementedGroupServiceHandler) GetGroup(context.Context, *connect.Request[v1.GetGroupRequest]) (*connect.Response[v1.Group], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.GroupService.GetGroup is not implemented"))
+func (UnimplementedGroupServiceHandler) GetGroup(context.Context, *v1.GetGroupRequest) (*v1.Group, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.GroupService.GetGroup is not implemented")
 }
 
-func (UnimplementedGroupServiceHandler) ListGroups(context.Context, *connect.Request[v1.ListGroupsRequest]) (*connect.Response[v1.ListGroupsResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.GroupService.ListGroups is not implemented"))
+func (UnimplementedGroupServiceHandler) ListGroups(context.Context, *v1.ListGroupsRequest) (*v1.ListGroupsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.GroupService.ListGroups is not implemented")
 }
 
-func (UnimplementedGroupServiceHandler) UpdateGroup(context.Context, *connect.Request[v1.UpdateGroupRequest]) (*connect.Response[v1.Group], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.GroupService.UpdateGroup is not implemented"))
+func (UnimplementedGroupServiceHandler) UpdateGroup(context.Context, *v1.UpdateGroupRequest) (*v1.Group, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.GroupService.UpdateGroup is not implemented")
 }
 
-func (UnimplementedGroupServiceHandler) DeleteGroup(context.Context, *connect.Request[v1.DeleteGroupRequest]) (*connect.Response[v1.DeleteGroupResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.GroupService.DeleteGroup is not implemented"))
+func (UnimplementedGroupServiceHandler) DeleteGroup(context.Context, *v1.DeleteGroupRequest) (*v1.DeleteGroupResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.GroupService.DeleteGroup is not implemented")
 }
 
-func (UnimplementedGroupServiceHandler) PauseGroup(context.Context, *connect.Request[v1.PauseGroupRequest]) (*connect.Response[v1.Group], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.GroupService.PauseGroup is not implemented"))
+func (UnimplementedGroupServiceHandler) PauseGroup(context.Context, *v1.PauseGroupRequest) (*v1.Group, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.GroupService.PauseGroup is not implemented")
 }
 
-func (UnimplementedGroupServiceHandler) ResumeGroup(context.Context, *connect.Request[v1.ResumeGroupRequest]) (*connect.Response[v1.Group], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.GroupService.ResumeGroup is not implemented"))
+func (UnimplementedGroupServiceHandler) ResumeGroup(context.Context, *v1.ResumeGroupRequest) (*v1.Group, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.GroupService.ResumeGroup is not implemented")
 }
 
-func (UnimplementedGroupServiceHandler) MoveTransfer(context.Context, *connect.Request[v1.MoveTransferRequest]) (*connect.Response[v1.Group], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.GroupService.MoveTransfer is not implemented"))
+func (UnimplementedGroupServiceHandler) MoveTransfer(context.Context, *v1.MoveTransferRequest) (*v1.Group, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.GroupService.MoveTransfer is not implemented")
+}
+
+type groupServiceClient struct {
+	client *connect.Client
+}
+
+func (c *groupServiceClient) CreateGroup(ctx context.Context, req *v1.CreateGroupRequest) (*v1.Group, error) {
+	var res v1.Group
+	if err := c.client.CallUnary(ctx, groupServiceCreateGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *groupServiceClient) GetGroup(ctx context.Context, req *v1.GetGroupRequest) (*v1.Group, error) {
+	var res v1.Group
+	if err := c.client.CallUnary(ctx, groupServiceGetGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *groupServiceClient) ListGroups(ctx context.Context, req *v1.ListGroupsRequest) (*v1.ListGroupsResponse, error) {
+	var res v1.ListGroupsResponse
+	if err := c.client.CallUnary(ctx, groupServiceListGroupsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *groupServiceClient) UpdateGroup(ctx context.Context, req *v1.UpdateGroupRequest) (*v1.Group, error) {
+	var res v1.Group
+	if err := c.client.CallUnary(ctx, groupServiceUpdateGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *groupServiceClient) DeleteGroup(ctx context.Context, req *v1.DeleteGroupRequest) (*v1.DeleteGroupResponse, error) {
+	var res v1.DeleteGroupResponse
+	if err := c.client.CallUnary(ctx, groupServiceDeleteGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *groupServiceClient) PauseGroup(ctx context.Context, req *v1.PauseGroupRequest) (*v1.Group, error) {
+	var res v1.Group
+	if err := c.client.CallUnary(ctx, groupServicePauseGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *groupServiceClient) ResumeGroup(ctx context.Context, req *v1.ResumeGroupRequest) (*v1.Group, error) {
+	var res v1.Group
+	if err := c.client.CallUnary(ctx, groupServiceResumeGroupSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *groupServiceClient) MoveTransfer(ctx context.Context, req *v1.MoveTransferRequest) (*v1.Group, error) {
+	var res v1.Group
+	if err := c.client.CallUnary(ctx, groupServiceMoveTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type groupServiceHandler struct{ svc GroupServiceHandler }
+
+func (h groupServiceHandler) createGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h groupServiceHandler) getGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h groupServiceHandler) listGroups(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListGroupsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListGroups(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h groupServiceHandler) updateGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UpdateGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UpdateGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h groupServiceHandler) deleteGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h groupServiceHandler) pauseGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PauseGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PauseGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h groupServiceHandler) resumeGroup(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ResumeGroupRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ResumeGroup(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h groupServiceHandler) moveTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.MoveTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.MoveTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

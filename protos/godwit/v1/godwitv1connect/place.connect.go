@@ -6,49 +6,73 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// PlaceServiceName is the fully-qualified name of the PlaceService service.
 	PlaceServiceName = "godwit.v1.PlaceService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// PlaceServiceListEntriesProcedure is the fully-qualified name of the PlaceService's ListEntries
-	// RPC.
+	// PlaceServiceListEntriesProcedure is the procedure name of the PlaceService's ListEntries RPC.
 	PlaceServiceListEntriesProcedure = "/godwit.v1.PlaceService/ListEntries"
-	// PlaceServiceComparePlacesProcedure is the fully-qualified name of the PlaceService's
-	// ComparePlaces RPC.
+	// PlaceServiceComparePlacesProcedure is the procedure name of the PlaceService's ComparePlaces RPC.
 	PlaceServiceComparePlacesProcedure = "/godwit.v1.PlaceService/ComparePlaces"
-	// PlaceServiceCompareNamesProcedure is the fully-qualified name of the PlaceService's CompareNames
-	// RPC.
+	// PlaceServiceCompareNamesProcedure is the procedure name of the PlaceService's CompareNames RPC.
 	PlaceServiceCompareNamesProcedure = "/godwit.v1.PlaceService/CompareNames"
-	// PlaceServicePlanRemovalProcedure is the fully-qualified name of the PlaceService's PlanRemoval
-	// RPC.
+	// PlaceServicePlanRemovalProcedure is the procedure name of the PlaceService's PlanRemoval RPC.
 	PlaceServicePlanRemovalProcedure = "/godwit.v1.PlaceService/PlanRemoval"
-	// PlaceServiceRemoveEntriesProcedure is the fully-qualified name of the PlaceService's
-	// RemoveEntries RPC.
+	// PlaceServiceRemoveEntriesProcedure is the procedure name of the PlaceService's RemoveEntries RPC.
 	PlaceServiceRemoveEntriesProcedure = "/godwit.v1.PlaceService/RemoveEntries"
+)
+
+var (
+	placeServiceListEntriesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_godwit_v1_place_proto.Services().ByName("PlaceService").Methods().ByName("ListEntries"),
+			Procedure:  PlaceServiceListEntriesProcedure,
+		}
+	})
+	placeServiceComparePlacesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_godwit_v1_place_proto.Services().ByName("PlaceService").Methods().ByName("ComparePlaces"),
+			Procedure:  PlaceServiceComparePlacesProcedure,
+		}
+	})
+	placeServiceCompareNamesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_place_proto.Services().ByName("PlaceService").Methods().ByName("CompareNames"),
+			Procedure:  PlaceServiceCompareNamesProcedure,
+		}
+	})
+	placeServicePlanRemovalSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_godwit_v1_place_proto.Services().ByName("PlaceService").Methods().ByName("PlanRemoval"),
+			Procedure:  PlaceServicePlanRemovalProcedure,
+		}
+	})
+	placeServiceRemoveEntriesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_place_proto.Services().ByName("PlaceService").Methods().ByName("RemoveEntries"),
+			Procedure:  PlaceServiceRemoveEntriesProcedure,
+		}
+	})
 )
 
 // PlaceServiceClient is a client for the godwit.v1.PlaceService service.
@@ -56,97 +80,86 @@ type PlaceServiceClient interface {
 	// ListEntries streams the entries of a folder in the byte order of their paths, or the one
 	// entry of a file. The listing is complete only if the stream ends without an error and no
 	// entry has an error.
-	ListEntries(context.Context, *connect.Request[v1.ListEntriesRequest]) (*connect.ServerStreamForClient[v1.ListEntriesResponse], error)
+	ListEntries(context.Context, *v1.ListEntriesRequest) (PlaceServiceListEntriesClientStream, error)
 	// ComparePlaces streams the differences between two files or folders, and changes nothing. The
 	// places are equal if the stream ends without an error and without a difference.
-	ComparePlaces(context.Context, *connect.Request[v1.ComparePlacesRequest]) (*connect.ServerStreamForClient[v1.ComparePlacesResponse], error)
+	ComparePlaces(context.Context, *v1.ComparePlacesRequest) (PlaceServiceComparePlacesClientStream, error)
 	// CompareNames reports whether a folder takes two names for one, as it does if it ignores case. It
 	// writes and removes a small file, and creates the folder if that is missing.
-	CompareNames(context.Context, *connect.Request[v1.CompareNamesRequest]) (*connect.Response[v1.CompareNamesResponse], error)
+	CompareNames(context.Context, *v1.CompareNamesRequest) (*v1.CompareNamesResponse, error)
 	// PlanRemoval streams the entries to pass to RemoveEntries in order to remove a file or a folder,
 	// and changes nothing. A folder follows its content.
-	PlanRemoval(context.Context, *connect.Request[v1.PlanRemovalRequest]) (*connect.ServerStreamForClient[v1.PlanRemovalResponse], error)
+	PlanRemoval(context.Context, *v1.PlanRemovalRequest) (PlaceServicePlanRemovalClientStream, error)
 	// RemoveEntries removes files that have not changed since PlanRemoval, and empty folders. An entry
 	// that is gone already counts as removed.
-	RemoveEntries(context.Context, *connect.Request[v1.RemoveEntriesRequest]) (*connect.Response[v1.RemoveEntriesResponse], error)
+	RemoveEntries(context.Context, *v1.RemoveEntriesRequest) (*v1.RemoveEntriesResponse, error)
 }
 
-// NewPlaceServiceClient constructs a client for the godwit.v1.PlaceService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewPlaceServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) PlaceServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	placeServiceMethods := v1.File_godwit_v1_place_proto.Services().ByName("PlaceService").Methods()
-	return &placeServiceClient{
-		listEntries: connect.NewClient[v1.ListEntriesRequest, v1.ListEntriesResponse](
-			httpClient,
-			baseURL+PlaceServiceListEntriesProcedure,
-			connect.WithSchema(placeServiceMethods.ByName("ListEntries")),
-			connect.WithClientOptions(opts...),
-		),
-		comparePlaces: connect.NewClient[v1.ComparePlacesRequest, v1.ComparePlacesResponse](
-			httpClient,
-			baseURL+PlaceServiceComparePlacesProcedure,
-			connect.WithSchema(placeServiceMethods.ByName("ComparePlaces")),
-			connect.WithClientOptions(opts...),
-		),
-		compareNames: connect.NewClient[v1.CompareNamesRequest, v1.CompareNamesResponse](
-			httpClient,
-			baseURL+PlaceServiceCompareNamesProcedure,
-			connect.WithSchema(placeServiceMethods.ByName("CompareNames")),
-			connect.WithClientOptions(opts...),
-		),
-		planRemoval: connect.NewClient[v1.PlanRemovalRequest, v1.PlanRemovalResponse](
-			httpClient,
-			baseURL+PlaceServicePlanRemovalProcedure,
-			connect.WithSchema(placeServiceMethods.ByName("PlanRemoval")),
-			connect.WithClientOptions(opts...),
-		),
-		removeEntries: connect.NewClient[v1.RemoveEntriesRequest, v1.RemoveEntriesResponse](
-			httpClient,
-			baseURL+PlaceServiceRemoveEntriesProcedure,
-			connect.WithSchema(placeServiceMethods.ByName("RemoveEntries")),
-			connect.WithClientOptions(opts...),
-		),
+// NewPlaceServiceClient constructs a client for the godwit.v1.PlaceService service. Multiple
+// service clients may share a single connect.Client.
+func NewPlaceServiceClient(client *connect.Client) PlaceServiceClient {
+	return &placeServiceClient{client: client}
+}
+
+// PlaceServiceListEntriesClientStream is the client stream for the PlaceService's ListEntries RPC.
+type PlaceServiceListEntriesClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s PlaceServiceListEntriesClientStream) Receive() (*v1.ListEntriesResponse, error) {
+	var res v1.ListEntriesResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// placeServiceClient implements PlaceServiceClient.
-type placeServiceClient struct {
-	listEntries   *connect.Client[v1.ListEntriesRequest, v1.ListEntriesResponse]
-	comparePlaces *connect.Client[v1.ComparePlacesRequest, v1.ComparePlacesResponse]
-	compareNames  *connect.Client[v1.CompareNamesRequest, v1.CompareNamesResponse]
-	planRemoval   *connect.Client[v1.PlanRemovalRequest, v1.PlanRemovalResponse]
-	removeEntries *connect.Client[v1.RemoveEntriesRequest, v1.RemoveEntriesResponse]
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s PlaceServiceListEntriesClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// ListEntries calls godwit.v1.PlaceService.ListEntries.
-func (c *placeServiceClient) ListEntries(ctx context.Context, req *connect.Request[v1.ListEntriesRequest]) (*connect.ServerStreamForClient[v1.ListEntriesResponse], error) {
-	return c.listEntries.CallServerStream(ctx, req)
+// PlaceServiceComparePlacesClientStream is the client stream for the PlaceService's ComparePlaces
+// RPC.
+type PlaceServiceComparePlacesClientStream struct {
+	stream connect.ClientStream
 }
 
-// ComparePlaces calls godwit.v1.PlaceService.ComparePlaces.
-func (c *placeServiceClient) ComparePlaces(ctx context.Context, req *connect.Request[v1.ComparePlacesRequest]) (*connect.ServerStreamForClient[v1.ComparePlacesResponse], error) {
-	return c.comparePlaces.CallServerStream(ctx, req)
+// Receive returns the next response message from the server.
+func (s PlaceServiceComparePlacesClientStream) Receive() (*v1.ComparePlacesResponse, error) {
+	var res v1.ComparePlacesResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
+	}
+	return &res, nil
 }
 
-// CompareNames calls godwit.v1.PlaceService.CompareNames.
-func (c *placeServiceClient) CompareNames(ctx context.Context, req *connect.Request[v1.CompareNamesRequest]) (*connect.Response[v1.CompareNamesResponse], error) {
-	return c.compareNames.CallUnary(ctx, req)
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s PlaceServiceComparePlacesClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// PlanRemoval calls godwit.v1.PlaceService.PlanRemoval.
-func (c *placeServiceClient) PlanRemoval(ctx context.Context, req *connect.Request[v1.PlanRemovalRequest]) (*connect.ServerStreamForClient[v1.PlanRemovalResponse], error) {
-	return c.planRemoval.CallServerStream(ctx, req)
+// PlaceServicePlanRemovalClientStream is the client stream for the PlaceService's PlanRemoval RPC.
+type PlaceServicePlanRemovalClientStream struct {
+	stream connect.ClientStream
 }
 
-// RemoveEntries calls godwit.v1.PlaceService.RemoveEntries.
-func (c *placeServiceClient) RemoveEntries(ctx context.Context, req *connect.Request[v1.RemoveEntriesRequest]) (*connect.Response[v1.RemoveEntriesResponse], error) {
-	return c.removeEntries.CallUnary(ctx, req)
+// Receive returns the next response message from the server.
+func (s PlaceServicePlanRemovalClientStream) Receive() (*v1.PlanRemovalResponse, error) {
+	var res v1.PlanRemovalResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s PlaceServicePlanRemovalClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // PlaceServiceHandler is an implementation of the godwit.v1.PlaceService service.
@@ -154,95 +167,192 @@ type PlaceServiceHandler interface {
 	// ListEntries streams the entries of a folder in the byte order of their paths, or the one
 	// entry of a file. The listing is complete only if the stream ends without an error and no
 	// entry has an error.
-	ListEntries(context.Context, *connect.Request[v1.ListEntriesRequest], *connect.ServerStream[v1.ListEntriesResponse]) error
+	ListEntries(context.Context, *v1.ListEntriesRequest, PlaceServiceListEntriesServerStream) error
 	// ComparePlaces streams the differences between two files or folders, and changes nothing. The
 	// places are equal if the stream ends without an error and without a difference.
-	ComparePlaces(context.Context, *connect.Request[v1.ComparePlacesRequest], *connect.ServerStream[v1.ComparePlacesResponse]) error
+	ComparePlaces(context.Context, *v1.ComparePlacesRequest, PlaceServiceComparePlacesServerStream) error
 	// CompareNames reports whether a folder takes two names for one, as it does if it ignores case. It
 	// writes and removes a small file, and creates the folder if that is missing.
-	CompareNames(context.Context, *connect.Request[v1.CompareNamesRequest]) (*connect.Response[v1.CompareNamesResponse], error)
+	CompareNames(context.Context, *v1.CompareNamesRequest) (*v1.CompareNamesResponse, error)
 	// PlanRemoval streams the entries to pass to RemoveEntries in order to remove a file or a folder,
 	// and changes nothing. A folder follows its content.
-	PlanRemoval(context.Context, *connect.Request[v1.PlanRemovalRequest], *connect.ServerStream[v1.PlanRemovalResponse]) error
+	PlanRemoval(context.Context, *v1.PlanRemovalRequest, PlaceServicePlanRemovalServerStream) error
 	// RemoveEntries removes files that have not changed since PlanRemoval, and empty folders. An entry
 	// that is gone already counts as removed.
-	RemoveEntries(context.Context, *connect.Request[v1.RemoveEntriesRequest]) (*connect.Response[v1.RemoveEntriesResponse], error)
+	RemoveEntries(context.Context, *v1.RemoveEntriesRequest) (*v1.RemoveEntriesResponse, error)
 }
 
-// NewPlaceServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewPlaceServiceHandler(svc PlaceServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	placeServiceMethods := v1.File_godwit_v1_place_proto.Services().ByName("PlaceService").Methods()
-	placeServiceListEntriesHandler := connect.NewServerStreamHandler(
-		PlaceServiceListEntriesProcedure,
-		svc.ListEntries,
-		connect.WithSchema(placeServiceMethods.ByName("ListEntries")),
-		connect.WithHandlerOptions(opts...),
+// RegisterPlaceServiceHandler registers svc as the godwit.v1.PlaceService implementation on server.
+func RegisterPlaceServiceHandler(server *connect.Server, svc PlaceServiceHandler) {
+	adapter := placeServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: placeServiceListEntriesSpec(), Handler: adapter.listEntries},
+		connect.Method{Spec: placeServiceComparePlacesSpec(), Handler: adapter.comparePlaces},
+		connect.Method{Spec: placeServiceCompareNamesSpec(), Handler: adapter.compareNames},
+		connect.Method{Spec: placeServicePlanRemovalSpec(), Handler: adapter.planRemoval},
+		connect.Method{Spec: placeServiceRemoveEntriesSpec(), Handler: adapter.removeEntries},
 	)
-	placeServiceComparePlacesHandler := connect.NewServerStreamHandler(
-		PlaceServiceComparePlacesProcedure,
-		svc.ComparePlaces,
-		connect.WithSchema(placeServiceMethods.ByName("ComparePlaces")),
-		connect.WithHandlerOptions(opts...),
-	)
-	placeServiceCompareNamesHandler := connect.NewUnaryHandler(
-		PlaceServiceCompareNamesProcedure,
-		svc.CompareNames,
-		connect.WithSchema(placeServiceMethods.ByName("CompareNames")),
-		connect.WithHandlerOptions(opts...),
-	)
-	placeServicePlanRemovalHandler := connect.NewServerStreamHandler(
-		PlaceServicePlanRemovalProcedure,
-		svc.PlanRemoval,
-		connect.WithSchema(placeServiceMethods.ByName("PlanRemoval")),
-		connect.WithHandlerOptions(opts...),
-	)
-	placeServiceRemoveEntriesHandler := connect.NewUnaryHandler(
-		PlaceServiceRemoveEntriesProcedure,
-		svc.RemoveEntries,
-		connect.WithSchema(placeServiceMethods.ByName("RemoveEntries")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.PlaceService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case PlaceServiceListEntriesProcedure:
-			placeServiceListEntriesHandler.ServeHTTP(w, r)
-		case PlaceServiceComparePlacesProcedure:
-			placeServiceComparePlacesHandler.ServeHTTP(w, r)
-		case PlaceServiceCompareNamesProcedure:
-			placeServiceCompareNamesHandler.ServeHTTP(w, r)
-		case PlaceServicePlanRemovalProcedure:
-			placeServicePlanRemovalHandler.ServeHTTP(w, r)
-		case PlaceServiceRemoveEntriesProcedure:
-			placeServiceRemoveEntriesHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// PlaceServiceListEntriesServerStream is the server stream for the PlaceService's ListEntries RPC.
+type PlaceServiceListEntriesServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s PlaceServiceListEntriesServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s PlaceServiceListEntriesServerStream) Send(res *v1.ListEntriesResponse) error {
+	return s.stream.Send(res)
+}
+
+// PlaceServiceComparePlacesServerStream is the server stream for the PlaceService's ComparePlaces
+// RPC.
+type PlaceServiceComparePlacesServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s PlaceServiceComparePlacesServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s PlaceServiceComparePlacesServerStream) Send(res *v1.ComparePlacesResponse) error {
+	return s.stream.Send(res)
+}
+
+// PlaceServicePlanRemovalServerStream is the server stream for the PlaceService's PlanRemoval RPC.
+type PlaceServicePlanRemovalServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s PlaceServicePlanRemovalServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s PlaceServicePlanRemovalServerStream) Send(res *v1.PlanRemovalResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedPlaceServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedPlaceServiceHandler struct{}
 
-func (UnimplementedPlaceServiceHandler) ListEntries(context.Context, *connect.Request[v1.ListEntriesRequest], *connect.ServerStream[v1.ListEntriesResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.PlaceService.ListEntries is not implemented"))
+func (UnimplementedPlaceServiceHandler) ListEntries(context.Context, *v1.ListEntriesRequest, PlaceServiceListEntriesServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "godwit.v1.PlaceService.ListEntries is not implemented")
 }
 
-func (UnimplementedPlaceServiceHandler) ComparePlaces(context.Context, *connect.Request[v1.ComparePlacesRequest], *connect.ServerStream[v1.ComparePlacesResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.PlaceService.ComparePlaces is not implemented"))
+func (UnimplementedPlaceServiceHandler) ComparePlaces(context.Context, *v1.ComparePlacesRequest, PlaceServiceComparePlacesServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "godwit.v1.PlaceService.ComparePlaces is not implemented")
 }
 
-func (UnimplementedPlaceServiceHandler) CompareNames(context.Context, *connect.Request[v1.CompareNamesRequest]) (*connect.Response[v1.CompareNamesResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.PlaceService.CompareNames is not implemented"))
+func (UnimplementedPlaceServiceHandler) CompareNames(context.Context, *v1.CompareNamesRequest) (*v1.CompareNamesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.PlaceService.CompareNames is not implemented")
 }
 
-func (UnimplementedPlaceServiceHandler) PlanRemoval(context.Context, *connect.Request[v1.PlanRemovalRequest], *connect.ServerStream[v1.PlanRemovalResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.PlaceService.PlanRemoval is not implemented"))
+func (UnimplementedPlaceServiceHandler) PlanRemoval(context.Context, *v1.PlanRemovalRequest, PlaceServicePlanRemovalServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "godwit.v1.PlaceService.PlanRemoval is not implemented")
 }
 
-func (UnimplementedPlaceServiceHandler) RemoveEntries(context.Context, *connect.Request[v1.RemoveEntriesRequest]) (*connect.Response[v1.RemoveEntriesResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.PlaceService.RemoveEntries is not implemented"))
+func (UnimplementedPlaceServiceHandler) RemoveEntries(context.Context, *v1.RemoveEntriesRequest) (*v1.RemoveEntriesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.PlaceService.RemoveEntries is not implemented")
+}
+
+type placeServiceClient struct {
+	client *connect.Client
+}
+
+func (c *placeServiceClient) ListEntries(ctx context.Context, req *v1.ListEntriesRequest) (PlaceServiceListEntriesClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, placeServiceListEntriesSpec(), req)
+	if err != nil {
+		return PlaceServiceListEntriesClientStream{}, err
+	}
+	return PlaceServiceListEntriesClientStream{stream: stream}, nil
+}
+
+func (c *placeServiceClient) ComparePlaces(ctx context.Context, req *v1.ComparePlacesRequest) (PlaceServiceComparePlacesClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, placeServiceComparePlacesSpec(), req)
+	if err != nil {
+		return PlaceServiceComparePlacesClientStream{}, err
+	}
+	return PlaceServiceComparePlacesClientStream{stream: stream}, nil
+}
+
+func (c *placeServiceClient) CompareNames(ctx context.Context, req *v1.CompareNamesRequest) (*v1.CompareNamesResponse, error) {
+	var res v1.CompareNamesResponse
+	if err := c.client.CallUnary(ctx, placeServiceCompareNamesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *placeServiceClient) PlanRemoval(ctx context.Context, req *v1.PlanRemovalRequest) (PlaceServicePlanRemovalClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, placeServicePlanRemovalSpec(), req)
+	if err != nil {
+		return PlaceServicePlanRemovalClientStream{}, err
+	}
+	return PlaceServicePlanRemovalClientStream{stream: stream}, nil
+}
+
+func (c *placeServiceClient) RemoveEntries(ctx context.Context, req *v1.RemoveEntriesRequest) (*v1.RemoveEntriesResponse, error) {
+	var res v1.RemoveEntriesResponse
+	if err := c.client.CallUnary(ctx, placeServiceRemoveEntriesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type placeServiceHandler struct{ svc PlaceServiceHandler }
+
+func (h placeServiceHandler) listEntries(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListEntriesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ListEntries(ctx, &req, PlaceServiceListEntriesServerStream{stream: stream})
+}
+
+func (h placeServiceHandler) comparePlaces(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ComparePlacesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ComparePlaces(ctx, &req, PlaceServiceComparePlacesServerStream{stream: stream})
+}
+
+func (h placeServiceHandler) compareNames(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CompareNamesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CompareNames(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h placeServiceHandler) planRemoval(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PlanRemovalRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.PlanRemoval(ctx, &req, PlaceServicePlanRemovalServerStream{stream: stream})
+}
+
+func (h placeServiceHandler) removeEntries(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RemoveEntriesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RemoveEntries(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

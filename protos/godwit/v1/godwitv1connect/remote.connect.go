@@ -6,238 +6,250 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// RemoteServiceName is the fully-qualified name of the RemoteService service.
 	RemoteServiceName = "godwit.v1.RemoteService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// RemoteServiceCreateRemoteProcedure is the fully-qualified name of the RemoteService's
-	// CreateRemote RPC.
+	// RemoteServiceCreateRemoteProcedure is the procedure name of the RemoteService's CreateRemote RPC.
 	RemoteServiceCreateRemoteProcedure = "/godwit.v1.RemoteService/CreateRemote"
-	// RemoteServiceGetRemoteProcedure is the fully-qualified name of the RemoteService's GetRemote RPC.
+	// RemoteServiceGetRemoteProcedure is the procedure name of the RemoteService's GetRemote RPC.
 	RemoteServiceGetRemoteProcedure = "/godwit.v1.RemoteService/GetRemote"
-	// RemoteServiceListRemotesProcedure is the fully-qualified name of the RemoteService's ListRemotes
-	// RPC.
+	// RemoteServiceListRemotesProcedure is the procedure name of the RemoteService's ListRemotes RPC.
 	RemoteServiceListRemotesProcedure = "/godwit.v1.RemoteService/ListRemotes"
-	// RemoteServiceUpdateRemoteProcedure is the fully-qualified name of the RemoteService's
-	// UpdateRemote RPC.
+	// RemoteServiceUpdateRemoteProcedure is the procedure name of the RemoteService's UpdateRemote RPC.
 	RemoteServiceUpdateRemoteProcedure = "/godwit.v1.RemoteService/UpdateRemote"
-	// RemoteServiceDeleteRemoteProcedure is the fully-qualified name of the RemoteService's
-	// DeleteRemote RPC.
+	// RemoteServiceDeleteRemoteProcedure is the procedure name of the RemoteService's DeleteRemote RPC.
 	RemoteServiceDeleteRemoteProcedure = "/godwit.v1.RemoteService/DeleteRemote"
+)
+
+var (
+	remoteServiceCreateRemoteSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_remote_proto.Services().ByName("RemoteService").Methods().ByName("CreateRemote"),
+			Procedure:        RemoteServiceCreateRemoteProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	remoteServiceGetRemoteSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_remote_proto.Services().ByName("RemoteService").Methods().ByName("GetRemote"),
+			Procedure:        RemoteServiceGetRemoteProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	remoteServiceListRemotesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_remote_proto.Services().ByName("RemoteService").Methods().ByName("ListRemotes"),
+			Procedure:        RemoteServiceListRemotesProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	remoteServiceUpdateRemoteSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_remote_proto.Services().ByName("RemoteService").Methods().ByName("UpdateRemote"),
+			Procedure:        RemoteServiceUpdateRemoteProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	remoteServiceDeleteRemoteSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_remote_proto.Services().ByName("RemoteService").Methods().ByName("DeleteRemote"),
+			Procedure:        RemoteServiceDeleteRemoteProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // RemoteServiceClient is a client for the godwit.v1.RemoteService service.
 type RemoteServiceClient interface {
 	// Idempotent by name: fails with remote.exists if the remote has other settings.
-	CreateRemote(context.Context, *connect.Request[v1.CreateRemoteRequest]) (*connect.Response[v1.Remote], error)
-	GetRemote(context.Context, *connect.Request[v1.GetRemoteRequest]) (*connect.Response[v1.Remote], error)
-	ListRemotes(context.Context, *connect.Request[v1.ListRemotesRequest]) (*connect.Response[v1.ListRemotesResponse], error)
+	CreateRemote(context.Context, *v1.CreateRemoteRequest) (*v1.Remote, error)
+	GetRemote(context.Context, *v1.GetRemoteRequest) (*v1.Remote, error)
+	ListRemotes(context.Context, *v1.ListRemotesRequest) (*v1.ListRemotesResponse, error)
 	// A new secret reaches running transfers on all nodes. A request that changes the server, the
 	// host key or the CA certificates must include the secret again.
-	UpdateRemote(context.Context, *connect.Request[v1.UpdateRemoteRequest]) (*connect.Response[v1.Remote], error)
+	UpdateRemote(context.Context, *v1.UpdateRemoteRequest) (*v1.Remote, error)
 	// Fails with remote.in_use while unfinished transfers use the remote, unless force is set.
-	DeleteRemote(context.Context, *connect.Request[v1.DeleteRemoteRequest]) (*connect.Response[v1.DeleteRemoteResponse], error)
+	DeleteRemote(context.Context, *v1.DeleteRemoteRequest) (*v1.DeleteRemoteResponse, error)
 }
 
-// NewRemoteServiceClient constructs a client for the godwit.v1.RemoteService service. By default,
-// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
-// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
-// or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewRemoteServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) RemoteServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	remoteServiceMethods := v1.File_godwit_v1_remote_proto.Services().ByName("RemoteService").Methods()
-	return &remoteServiceClient{
-		createRemote: connect.NewClient[v1.CreateRemoteRequest, v1.Remote](
-			httpClient,
-			baseURL+RemoteServiceCreateRemoteProcedure,
-			connect.WithSchema(remoteServiceMethods.ByName("CreateRemote")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getRemote: connect.NewClient[v1.GetRemoteRequest, v1.Remote](
-			httpClient,
-			baseURL+RemoteServiceGetRemoteProcedure,
-			connect.WithSchema(remoteServiceMethods.ByName("GetRemote")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listRemotes: connect.NewClient[v1.ListRemotesRequest, v1.ListRemotesResponse](
-			httpClient,
-			baseURL+RemoteServiceListRemotesProcedure,
-			connect.WithSchema(remoteServiceMethods.ByName("ListRemotes")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		updateRemote: connect.NewClient[v1.UpdateRemoteRequest, v1.Remote](
-			httpClient,
-			baseURL+RemoteServiceUpdateRemoteProcedure,
-			connect.WithSchema(remoteServiceMethods.ByName("UpdateRemote")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deleteRemote: connect.NewClient[v1.DeleteRemoteRequest, v1.DeleteRemoteResponse](
-			httpClient,
-			baseURL+RemoteServiceDeleteRemoteProcedure,
-			connect.WithSchema(remoteServiceMethods.ByName("DeleteRemote")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// remoteServiceClient implements RemoteServiceClient.
-type remoteServiceClient struct {
-	createRemote *connect.Client[v1.CreateRemoteRequest, v1.Remote]
-	getRemote    *connect.Client[v1.GetRemoteRequest, v1.Remote]
-	listRemotes  *connect.Client[v1.ListRemotesRequest, v1.ListRemotesResponse]
-	updateRemote *connect.Client[v1.UpdateRemoteRequest, v1.Remote]
-	deleteRemote *connect.Client[v1.DeleteRemoteRequest, v1.DeleteRemoteResponse]
-}
-
-// CreateRemote calls godwit.v1.RemoteService.CreateRemote.
-func (c *remoteServiceClient) CreateRemote(ctx context.Context, req *connect.Request[v1.CreateRemoteRequest]) (*connect.Response[v1.Remote], error) {
-	return c.createRemote.CallUnary(ctx, req)
-}
-
-// GetRemote calls godwit.v1.RemoteService.GetRemote.
-func (c *remoteServiceClient) GetRemote(ctx context.Context, req *connect.Request[v1.GetRemoteRequest]) (*connect.Response[v1.Remote], error) {
-	return c.getRemote.CallUnary(ctx, req)
-}
-
-// ListRemotes calls godwit.v1.RemoteService.ListRemotes.
-func (c *remoteServiceClient) ListRemotes(ctx context.Context, req *connect.Request[v1.ListRemotesRequest]) (*connect.Response[v1.ListRemotesResponse], error) {
-	return c.listRemotes.CallUnary(ctx, req)
-}
-
-// UpdateRemote calls godwit.v1.RemoteService.UpdateRemote.
-func (c *remoteServiceClient) UpdateRemote(ctx context.Context, req *connect.Request[v1.UpdateRemoteRequest]) (*connect.Response[v1.Remote], error) {
-	return c.updateRemote.CallUnary(ctx, req)
-}
-
-// DeleteRemote calls godwit.v1.RemoteService.DeleteRemote.
-func (c *remoteServiceClient) DeleteRemote(ctx context.Context, req *connect.Request[v1.DeleteRemoteRequest]) (*connect.Response[v1.DeleteRemoteResponse], error) {
-	return c.deleteRemote.CallUnary(ctx, req)
+// NewRemoteServiceClient constructs a client for the godwit.v1.RemoteService service. Multiple
+// service clients may share a single connect.Client.
+func NewRemoteServiceClient(client *connect.Client) RemoteServiceClient {
+	return &remoteServiceClient{client: client}
 }
 
 // RemoteServiceHandler is an implementation of the godwit.v1.RemoteService service.
 type RemoteServiceHandler interface {
 	// Idempotent by name: fails with remote.exists if the remote has other settings.
-	CreateRemote(context.Context, *connect.Request[v1.CreateRemoteRequest]) (*connect.Response[v1.Remote], error)
-	GetRemote(context.Context, *connect.Request[v1.GetRemoteRequest]) (*connect.Response[v1.Remote], error)
-	ListRemotes(context.Context, *connect.Request[v1.ListRemotesRequest]) (*connect.Response[v1.ListRemotesResponse], error)
+	CreateRemote(context.Context, *v1.CreateRemoteRequest) (*v1.Remote, error)
+	GetRemote(context.Context, *v1.GetRemoteRequest) (*v1.Remote, error)
+	ListRemotes(context.Context, *v1.ListRemotesRequest) (*v1.ListRemotesResponse, error)
 	// A new secret reaches running transfers on all nodes. A request that changes the server, the
 	// host key or the CA certificates must include the secret again.
-	UpdateRemote(context.Context, *connect.Request[v1.UpdateRemoteRequest]) (*connect.Response[v1.Remote], error)
+	UpdateRemote(context.Context, *v1.UpdateRemoteRequest) (*v1.Remote, error)
 	// Fails with remote.in_use while unfinished transfers use the remote, unless force is set.
-	DeleteRemote(context.Context, *connect.Request[v1.DeleteRemoteRequest]) (*connect.Response[v1.DeleteRemoteResponse], error)
+	DeleteRemote(context.Context, *v1.DeleteRemoteRequest) (*v1.DeleteRemoteResponse, error)
 }
 
-// NewRemoteServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewRemoteServiceHandler(svc RemoteServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	remoteServiceMethods := v1.File_godwit_v1_remote_proto.Services().ByName("RemoteService").Methods()
-	remoteServiceCreateRemoteHandler := connect.NewUnaryHandler(
-		RemoteServiceCreateRemoteProcedure,
-		svc.CreateRemote,
-		connect.WithSchema(remoteServiceMethods.ByName("CreateRemote")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
+// RegisterRemoteServiceHandler registers svc as the godwit.v1.RemoteService implementation on
+// server.
+func RegisterRemoteServiceHandler(server *connect.Server, svc RemoteServiceHandler) {
+	adapter := remoteServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: remoteServiceCreateRemoteSpec(), Handler: adapter.createRemote},
+		connect.Method{Spec: remoteServiceGetRemoteSpec(), Handler: adapter.getRemote},
+		connect.Method{Spec: remoteServiceListRemotesSpec(), Handler: adapter.listRemotes},
+		connect.Method{Spec: remoteServiceUpdateRemoteSpec(), Handler: adapter.updateRemote},
+		connect.Method{Spec: remoteServiceDeleteRemoteSpec(), Handler: adapter.deleteRemote},
 	)
-	remoteServiceGetRemoteHandler := connect.NewUnaryHandler(
-		RemoteServiceGetRemoteProcedure,
-		svc.GetRemote,
-		connect.WithSchema(remoteServiceMethods.ByName("GetRemote")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	remoteServiceListRemotesHandler := connect.NewUnaryHandler(
-		RemoteServiceListRemotesProcedure,
-		svc.ListRemotes,
-		connect.WithSchema(remoteServiceMethods.ByName("ListRemotes")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	remoteServiceUpdateRemoteHandler := connect.NewUnaryHandler(
-		RemoteServiceUpdateRemoteProcedure,
-		svc.UpdateRemote,
-		connect.WithSchema(remoteServiceMethods.ByName("UpdateRemote")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	remoteServiceDeleteRemoteHandler := connect.NewUnaryHandler(
-		RemoteServiceDeleteRemoteProcedure,
-		svc.DeleteRemote,
-		connect.WithSchema(remoteServiceMethods.ByName("DeleteRemote")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.RemoteService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case RemoteServiceCreateRemoteProcedure:
-			remoteServiceCreateRemoteHandler.ServeHTTP(w, r)
-		case RemoteServiceGetRemoteProcedure:
-			remoteServiceGetRemoteHandler.ServeHTTP(w, r)
-		case RemoteServiceListRemotesProcedure:
-			remoteServiceListRemotesHandler.ServeHTTP(w, r)
-		case RemoteServiceUpdateRemoteProcedure:
-			remoteServiceUpdateRemoteHandler.ServeHTTP(w, r)
-		case RemoteServiceDeleteRemoteProcedure:
-			remoteServiceDeleteRemoteHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedRemoteServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedRemoteServiceHandler struct{}
 
-func (UnimplementedRemoteServiceHandler) CreateRemote(context.Context, *connect.Request[v1.CreateRemoteRequest]) (*connect.Response[v1.Remote], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.RemoteService.CreateRemote is not implemented"))
+func (UnimplementedRemoteServiceHandler) CreateRemote(context.Context, *v1.CreateRemoteRequest) (*v1.Remote, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.RemoteService.CreateRemote is not implemented")
 }
 
-func (UnimplementedRemoteServiceHandler) GetRemote(context.Context, *connect.Request[v1.GetRemoteRequest]) (*connect.Response[v1.Remote], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.RemoteService.GetRemote is not implemented"))
+func (UnimplementedRemoteServiceHandler) GetRemote(context.Context, *v1.GetRemoteRequest) (*v1.Remote, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.RemoteService.GetRemote is not implemented")
 }
 
-func (UnimplementedRemoteServiceHandler) ListRemotes(context.Context, *connect.Request[v1.ListRemotesRequest]) (*connect.Response[v1.ListRemotesResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.RemoteService.ListRemotes is not implemented"))
+func (UnimplementedRemoteServiceHandler) ListRemotes(context.Context, *v1.ListRemotesRequest) (*v1.ListRemotesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.RemoteService.ListRemotes is not implemented")
 }
 
-func (UnimplementedRemoteServiceHandler) UpdateRemote(context.Context, *connect.Request[v1.UpdateRemoteRequest]) (*connect.Response[v1.Remote], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.RemoteService.UpdateRemote is not implemented"))
+func (UnimplementedRemoteServiceHandler) UpdateRemote(context.Context, *v1.UpdateRemoteRequest) (*v1.Remote, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.RemoteService.UpdateRemote is not implemented")
 }
 
-func (UnimplementedRemoteServiceHandler) DeleteRemote(context.Context, *connect.Request[v1.DeleteRemoteRequest]) (*connect.Response[v1.DeleteRemoteResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.RemoteService.DeleteRemote is not implemented"))
+func (UnimplementedRemoteServiceHandler) DeleteRemote(context.Context, *v1.DeleteRemoteRequest) (*v1.DeleteRemoteResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.RemoteService.DeleteRemote is not implemented")
+}
+
+type remoteServiceClient struct {
+	client *connect.Client
+}
+
+func (c *remoteServiceClient) CreateRemote(ctx context.Context, req *v1.CreateRemoteRequest) (*v1.Remote, error) {
+	var res v1.Remote
+	if err := c.client.CallUnary(ctx, remoteServiceCreateRemoteSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *remoteServiceClient) GetRemote(ctx context.Context, req *v1.GetRemoteRequest) (*v1.Remote, error) {
+	var res v1.Remote
+	if err := c.client.CallUnary(ctx, remoteServiceGetRemoteSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *remoteServiceClient) ListRemotes(ctx context.Context, req *v1.ListRemotesRequest) (*v1.ListRemotesResponse, error) {
+	var res v1.ListRemotesResponse
+	if err := c.client.CallUnary(ctx, remoteServiceListRemotesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *remoteServiceClient) UpdateRemote(ctx context.Context, req *v1.UpdateRemoteRequest) (*v1.Remote, error) {
+	var res v1.Remote
+	if err := c.client.CallUnary(ctx, remoteServiceUpdateRemoteSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *remoteServiceClient) DeleteRemote(ctx context.Context, req *v1.DeleteRemoteRequest) (*v1.DeleteRemoteResponse, error) {
+	var res v1.DeleteRemoteResponse
+	if err := c.client.CallUnary(ctx, remoteServiceDeleteRemoteSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type remoteServiceHandler struct{ svc RemoteServiceHandler }
+
+func (h remoteServiceHandler) createRemote(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateRemoteRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateRemote(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h remoteServiceHandler) getRemote(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetRemoteRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetRemote(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h remoteServiceHandler) listRemotes(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListRemotesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListRemotes(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h remoteServiceHandler) updateRemote(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UpdateRemoteRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UpdateRemote(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h remoteServiceHandler) deleteRemote(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteRemoteRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteRemote(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

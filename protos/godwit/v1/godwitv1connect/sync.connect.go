@@ -6,68 +6,177 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// SyncServiceName is the fully-qualified name of the SyncService service.
 	SyncServiceName = "godwit.v1.SyncService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// SyncServiceCreateSyncProcedure is the fully-qualified name of the SyncService's CreateSync RPC.
+	// SyncServiceCreateSyncProcedure is the procedure name of the SyncService's CreateSync RPC.
 	SyncServiceCreateSyncProcedure = "/godwit.v1.SyncService/CreateSync"
-	// SyncServiceNameSyncProcedure is the fully-qualified name of the SyncService's NameSync RPC.
+	// SyncServiceNameSyncProcedure is the procedure name of the SyncService's NameSync RPC.
 	SyncServiceNameSyncProcedure = "/godwit.v1.SyncService/NameSync"
-	// SyncServiceUpdateSyncProcedure is the fully-qualified name of the SyncService's UpdateSync RPC.
+	// SyncServiceUpdateSyncProcedure is the procedure name of the SyncService's UpdateSync RPC.
 	SyncServiceUpdateSyncProcedure = "/godwit.v1.SyncService/UpdateSync"
-	// SyncServiceGetSyncProcedure is the fully-qualified name of the SyncService's GetSync RPC.
+	// SyncServiceGetSyncProcedure is the procedure name of the SyncService's GetSync RPC.
 	SyncServiceGetSyncProcedure = "/godwit.v1.SyncService/GetSync"
-	// SyncServiceListSyncsProcedure is the fully-qualified name of the SyncService's ListSyncs RPC.
+	// SyncServiceListSyncsProcedure is the procedure name of the SyncService's ListSyncs RPC.
 	SyncServiceListSyncsProcedure = "/godwit.v1.SyncService/ListSyncs"
-	// SyncServiceRunSyncProcedure is the fully-qualified name of the SyncService's RunSync RPC.
+	// SyncServiceRunSyncProcedure is the procedure name of the SyncService's RunSync RPC.
 	SyncServiceRunSyncProcedure = "/godwit.v1.SyncService/RunSync"
-	// SyncServicePauseSyncProcedure is the fully-qualified name of the SyncService's PauseSync RPC.
+	// SyncServicePauseSyncProcedure is the procedure name of the SyncService's PauseSync RPC.
 	SyncServicePauseSyncProcedure = "/godwit.v1.SyncService/PauseSync"
-	// SyncServiceResumeSyncProcedure is the fully-qualified name of the SyncService's ResumeSync RPC.
+	// SyncServiceResumeSyncProcedure is the procedure name of the SyncService's ResumeSync RPC.
 	SyncServiceResumeSyncProcedure = "/godwit.v1.SyncService/ResumeSync"
-	// SyncServiceCancelSyncProcedure is the fully-qualified name of the SyncService's CancelSync RPC.
+	// SyncServiceCancelSyncProcedure is the procedure name of the SyncService's CancelSync RPC.
 	SyncServiceCancelSyncProcedure = "/godwit.v1.SyncService/CancelSync"
-	// SyncServiceApproveSyncProcedure is the fully-qualified name of the SyncService's ApproveSync RPC.
+	// SyncServiceApproveSyncProcedure is the procedure name of the SyncService's ApproveSync RPC.
 	SyncServiceApproveSyncProcedure = "/godwit.v1.SyncService/ApproveSync"
-	// SyncServiceAcknowledgeSyncProcedure is the fully-qualified name of the SyncService's
-	// AcknowledgeSync RPC.
+	// SyncServiceAcknowledgeSyncProcedure is the procedure name of the SyncService's AcknowledgeSync
+	// RPC.
 	SyncServiceAcknowledgeSyncProcedure = "/godwit.v1.SyncService/AcknowledgeSync"
-	// SyncServiceDeleteSyncProcedure is the fully-qualified name of the SyncService's DeleteSync RPC.
+	// SyncServiceDeleteSyncProcedure is the procedure name of the SyncService's DeleteSync RPC.
 	SyncServiceDeleteSyncProcedure = "/godwit.v1.SyncService/DeleteSync"
-	// SyncServiceExplainSyncProcedure is the fully-qualified name of the SyncService's ExplainSync RPC.
+	// SyncServiceExplainSyncProcedure is the procedure name of the SyncService's ExplainSync RPC.
 	SyncServiceExplainSyncProcedure = "/godwit.v1.SyncService/ExplainSync"
-	// SyncServiceWatchSyncProcedure is the fully-qualified name of the SyncService's WatchSync RPC.
+	// SyncServiceWatchSyncProcedure is the procedure name of the SyncService's WatchSync RPC.
 	SyncServiceWatchSyncProcedure = "/godwit.v1.SyncService/WatchSync"
-	// SyncServiceListSyncEntriesProcedure is the fully-qualified name of the SyncService's
-	// ListSyncEntries RPC.
+	// SyncServiceListSyncEntriesProcedure is the procedure name of the SyncService's ListSyncEntries
+	// RPC.
 	SyncServiceListSyncEntriesProcedure = "/godwit.v1.SyncService/ListSyncEntries"
-	// SyncServiceVerifySyncProcedure is the fully-qualified name of the SyncService's VerifySync RPC.
+	// SyncServiceVerifySyncProcedure is the procedure name of the SyncService's VerifySync RPC.
 	SyncServiceVerifySyncProcedure = "/godwit.v1.SyncService/VerifySync"
+)
+
+var (
+	syncServiceCreateSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("CreateSync"),
+			Procedure:  SyncServiceCreateSyncProcedure,
+		}
+	})
+	syncServiceNameSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("NameSync"),
+			Procedure:  SyncServiceNameSyncProcedure,
+		}
+	})
+	syncServiceUpdateSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("UpdateSync"),
+			Procedure:  SyncServiceUpdateSyncProcedure,
+		}
+	})
+	syncServiceGetSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("GetSync"),
+			Procedure:        SyncServiceGetSyncProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	syncServiceListSyncsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("ListSyncs"),
+			Procedure:        SyncServiceListSyncsProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	syncServiceRunSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("RunSync"),
+			Procedure:  SyncServiceRunSyncProcedure,
+		}
+	})
+	syncServicePauseSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("PauseSync"),
+			Procedure:  SyncServicePauseSyncProcedure,
+		}
+	})
+	syncServiceResumeSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("ResumeSync"),
+			Procedure:  SyncServiceResumeSyncProcedure,
+		}
+	})
+	syncServiceCancelSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("CancelSync"),
+			Procedure:  SyncServiceCancelSyncProcedure,
+		}
+	})
+	syncServiceApproveSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("ApproveSync"),
+			Procedure:  SyncServiceApproveSyncProcedure,
+		}
+	})
+	syncServiceAcknowledgeSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("AcknowledgeSync"),
+			Procedure:  SyncServiceAcknowledgeSyncProcedure,
+		}
+	})
+	syncServiceDeleteSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("DeleteSync"),
+			Procedure:  SyncServiceDeleteSyncProcedure,
+		}
+	})
+	syncServiceExplainSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("ExplainSync"),
+			Procedure:        SyncServiceExplainSyncProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	syncServiceWatchSyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("WatchSync"),
+			Procedure:  SyncServiceWatchSyncProcedure,
+		}
+	})
+	syncServiceListSyncEntriesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("ListSyncEntries"),
+			Procedure:  SyncServiceListSyncEntriesProcedure,
+		}
+	})
+	syncServiceVerifySyncSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods().ByName("VerifySync"),
+			Procedure:  SyncServiceVerifySyncProcedure,
+		}
+	})
 )
 
 // SyncServiceClient is a client for the godwit.v1.SyncService service.
@@ -75,256 +184,110 @@ type SyncServiceClient interface {
 	// Creates a sync. Idempotent by name: the same settings return the existing sync, and different
 	// settings fail with id.conflict. If the webhook has no secret, the response contains a generated
 	// secret.
-	CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error)
+	CreateSync(context.Context, *v1.CreateSyncRequest) (*v1.Sync, error)
 	// Returns the name of the sync for a single copy or move of a folder, and changes nothing. The
 	// same work gets the same name, so that it is resumed. Other folders, servers, users or selections
 	// of files get another name.
-	NameSync(context.Context, *connect.Request[v1.NameSyncRequest]) (*connect.Response[v1.NameSyncResponse], error)
+	NameSync(context.Context, *v1.NameSyncRequest) (*v1.NameSyncResponse, error)
 	// Changes some settings, and keeps the others and the index. An unfinished run is canceled if the
 	// change concerns which files are copied, replaced or deleted.
-	UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error)
-	GetSync(context.Context, *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error)
-	ListSyncs(context.Context, *connect.Request[v1.ListSyncsRequest]) (*connect.Response[v1.ListSyncsResponse], error)
+	UpdateSync(context.Context, *v1.UpdateSyncRequest) (*v1.Sync, error)
+	GetSync(context.Context, *v1.GetSyncRequest) (*v1.Sync, error)
+	ListSyncs(context.Context, *v1.ListSyncsRequest) (*v1.ListSyncsResponse, error)
 	// Requests a run that lists the source after this call, and returns that run. An unfinished run
 	// is resumed and ends first; all calls until then share the run that follows it.
-	RunSync(context.Context, *connect.Request[v1.RunSyncRequest]) (*connect.Response[v1.Sync], error)
-	PauseSync(context.Context, *connect.Request[v1.PauseSyncRequest]) (*connect.Response[v1.Sync], error)
+	RunSync(context.Context, *v1.RunSyncRequest) (*v1.Sync, error)
+	PauseSync(context.Context, *v1.PauseSyncRequest) (*v1.Sync, error)
 	// Ends a pause. An unfinished run is followed by a new one, as in RunSync.
-	ResumeSync(context.Context, *connect.Request[v1.ResumeSyncRequest]) (*connect.Response[v1.Sync], error)
+	ResumeSync(context.Context, *v1.ResumeSyncRequest) (*v1.Sync, error)
 	// Ends the run. Copied files stay, and the next run does not copy them again. During a dry run, a
 	// paused run stays.
-	CancelSync(context.Context, *connect.Request[v1.CancelSyncRequest]) (*connect.Response[v1.Sync], error)
+	CancelSync(context.Context, *v1.CancelSyncRequest) (*v1.Sync, error)
 	// Allows the deletions that wait for approval. They are followed by a new run, as in RunSync.
-	ApproveSync(context.Context, *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error)
+	ApproveSync(context.Context, *v1.ApproveSyncRequest) (*v1.Sync, error)
 	// Records that a user has seen why the sync needs attention. A doubt then needs none while it recurs, and
 	// an overdue or silent sync none until that state begins again. A sync that is paused or has never run
 	// still needs attention.
-	AcknowledgeSync(context.Context, *connect.Request[v1.AcknowledgeSyncRequest]) (*connect.Response[v1.Sync], error)
+	AcknowledgeSync(context.Context, *v1.AcknowledgeSyncRequest) (*v1.Sync, error)
 	// Removes a sync with its index and report. The files at the destination stay.
-	DeleteSync(context.Context, *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error)
+	DeleteSync(context.Context, *v1.DeleteSyncRequest) (*v1.DeleteSyncResponse, error)
 	// Reports what a sync is doing or waiting for.
-	ExplainSync(context.Context, *connect.Request[v1.ExplainSyncRequest]) (*connect.Response[v1.ExplainSyncResponse], error)
+	ExplainSync(context.Context, *v1.ExplainSyncRequest) (*v1.ExplainSyncResponse, error)
 	// Streams the sync as it changes, until the run has ended.
-	WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest]) (*connect.ServerStreamForClient[v1.Sync], error)
+	WatchSync(context.Context, *v1.WatchSyncRequest) (SyncServiceWatchSyncClientStream, error)
 	// Streams the report of a run in the byte order of paths.
-	ListSyncEntries(context.Context, *connect.Request[v1.ListSyncEntriesRequest]) (*connect.ServerStreamForClient[v1.ListSyncEntriesResponse], error)
+	ListSyncEntries(context.Context, *v1.ListSyncEntriesRequest) (SyncServiceListSyncEntriesClientStream, error)
 	// Compares the destination with the sync's index, without reading the source, and streams an
 	// entry for each file. The outcome is UNCHANGED if the file matches, FAILED (with the difference)
 	// if it does not, or SKIPPED if the index has no checksum for its content.
-	VerifySync(context.Context, *connect.Request[v1.VerifySyncRequest]) (*connect.ServerStreamForClient[v1.ListSyncEntriesResponse], error)
+	VerifySync(context.Context, *v1.VerifySyncRequest) (SyncServiceVerifySyncClientStream, error)
 }
 
-// NewSyncServiceClient constructs a client for the godwit.v1.SyncService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewSyncServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) SyncServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	syncServiceMethods := v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods()
-	return &syncServiceClient{
-		createSync: connect.NewClient[v1.CreateSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceCreateSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("CreateSync")),
-			connect.WithClientOptions(opts...),
-		),
-		nameSync: connect.NewClient[v1.NameSyncRequest, v1.NameSyncResponse](
-			httpClient,
-			baseURL+SyncServiceNameSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("NameSync")),
-			connect.WithClientOptions(opts...),
-		),
-		updateSync: connect.NewClient[v1.UpdateSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceUpdateSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("UpdateSync")),
-			connect.WithClientOptions(opts...),
-		),
-		getSync: connect.NewClient[v1.GetSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceGetSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("GetSync")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listSyncs: connect.NewClient[v1.ListSyncsRequest, v1.ListSyncsResponse](
-			httpClient,
-			baseURL+SyncServiceListSyncsProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("ListSyncs")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		runSync: connect.NewClient[v1.RunSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceRunSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("RunSync")),
-			connect.WithClientOptions(opts...),
-		),
-		pauseSync: connect.NewClient[v1.PauseSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServicePauseSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("PauseSync")),
-			connect.WithClientOptions(opts...),
-		),
-		resumeSync: connect.NewClient[v1.ResumeSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceResumeSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("ResumeSync")),
-			connect.WithClientOptions(opts...),
-		),
-		cancelSync: connect.NewClient[v1.CancelSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceCancelSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("CancelSync")),
-			connect.WithClientOptions(opts...),
-		),
-		approveSync: connect.NewClient[v1.ApproveSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceApproveSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("ApproveSync")),
-			connect.WithClientOptions(opts...),
-		),
-		acknowledgeSync: connect.NewClient[v1.AcknowledgeSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceAcknowledgeSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("AcknowledgeSync")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteSync: connect.NewClient[v1.DeleteSyncRequest, v1.DeleteSyncResponse](
-			httpClient,
-			baseURL+SyncServiceDeleteSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("DeleteSync")),
-			connect.WithClientOptions(opts...),
-		),
-		explainSync: connect.NewClient[v1.ExplainSyncRequest, v1.ExplainSyncResponse](
-			httpClient,
-			baseURL+SyncServiceExplainSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("ExplainSync")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		watchSync: connect.NewClient[v1.WatchSyncRequest, v1.Sync](
-			httpClient,
-			baseURL+SyncServiceWatchSyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("WatchSync")),
-			connect.WithClientOptions(opts...),
-		),
-		listSyncEntries: connect.NewClient[v1.ListSyncEntriesRequest, v1.ListSyncEntriesResponse](
-			httpClient,
-			baseURL+SyncServiceListSyncEntriesProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("ListSyncEntries")),
-			connect.WithClientOptions(opts...),
-		),
-		verifySync: connect.NewClient[v1.VerifySyncRequest, v1.ListSyncEntriesResponse](
-			httpClient,
-			baseURL+SyncServiceVerifySyncProcedure,
-			connect.WithSchema(syncServiceMethods.ByName("VerifySync")),
-			connect.WithClientOptions(opts...),
-		),
+// NewSyncServiceClient constructs a client for the godwit.v1.SyncService service. Multiple service
+// clients may share a single connect.Client.
+func NewSyncServiceClient(client *connect.Client) SyncServiceClient {
+	return &syncServiceClient{client: client}
+}
+
+// SyncServiceWatchSyncClientStream is the client stream for the SyncService's WatchSync RPC.
+type SyncServiceWatchSyncClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s SyncServiceWatchSyncClientStream) Receive() (*v1.Sync, error) {
+	var res v1.Sync
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// syncServiceClient implements SyncServiceClient.
-type syncServiceClient struct {
-	createSync      *connect.Client[v1.CreateSyncRequest, v1.Sync]
-	nameSync        *connect.Client[v1.NameSyncRequest, v1.NameSyncResponse]
-	updateSync      *connect.Client[v1.UpdateSyncRequest, v1.Sync]
-	getSync         *connect.Client[v1.GetSyncRequest, v1.Sync]
-	listSyncs       *connect.Client[v1.ListSyncsRequest, v1.ListSyncsResponse]
-	runSync         *connect.Client[v1.RunSyncRequest, v1.Sync]
-	pauseSync       *connect.Client[v1.PauseSyncRequest, v1.Sync]
-	resumeSync      *connect.Client[v1.ResumeSyncRequest, v1.Sync]
-	cancelSync      *connect.Client[v1.CancelSyncRequest, v1.Sync]
-	approveSync     *connect.Client[v1.ApproveSyncRequest, v1.Sync]
-	acknowledgeSync *connect.Client[v1.AcknowledgeSyncRequest, v1.Sync]
-	deleteSync      *connect.Client[v1.DeleteSyncRequest, v1.DeleteSyncResponse]
-	explainSync     *connect.Client[v1.ExplainSyncRequest, v1.ExplainSyncResponse]
-	watchSync       *connect.Client[v1.WatchSyncRequest, v1.Sync]
-	listSyncEntries *connect.Client[v1.ListSyncEntriesRequest, v1.ListSyncEntriesResponse]
-	verifySync      *connect.Client[v1.VerifySyncRequest, v1.ListSyncEntriesResponse]
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s SyncServiceWatchSyncClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// CreateSync calls godwit.v1.SyncService.CreateSync.
-func (c *syncServiceClient) CreateSync(ctx context.Context, req *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.createSync.CallUnary(ctx, req)
+// SyncServiceListSyncEntriesClientStream is the client stream for the SyncService's ListSyncEntries
+// RPC.
+type SyncServiceListSyncEntriesClientStream struct {
+	stream connect.ClientStream
 }
 
-// NameSync calls godwit.v1.SyncService.NameSync.
-func (c *syncServiceClient) NameSync(ctx context.Context, req *connect.Request[v1.NameSyncRequest]) (*connect.Response[v1.NameSyncResponse], error) {
-	return c.nameSync.CallUnary(ctx, req)
+// Receive returns the next response message from the server.
+func (s SyncServiceListSyncEntriesClientStream) Receive() (*v1.ListSyncEntriesResponse, error) {
+	var res v1.ListSyncEntriesResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
+	}
+	return &res, nil
 }
 
-// UpdateSync calls godwit.v1.SyncService.UpdateSync.
-func (c *syncServiceClient) UpdateSync(ctx context.Context, req *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.updateSync.CallUnary(ctx, req)
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s SyncServiceListSyncEntriesClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// GetSync calls godwit.v1.SyncService.GetSync.
-func (c *syncServiceClient) GetSync(ctx context.Context, req *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.getSync.CallUnary(ctx, req)
+// SyncServiceVerifySyncClientStream is the client stream for the SyncService's VerifySync RPC.
+type SyncServiceVerifySyncClientStream struct {
+	stream connect.ClientStream
 }
 
-// ListSyncs calls godwit.v1.SyncService.ListSyncs.
-func (c *syncServiceClient) ListSyncs(ctx context.Context, req *connect.Request[v1.ListSyncsRequest]) (*connect.Response[v1.ListSyncsResponse], error) {
-	return c.listSyncs.CallUnary(ctx, req)
+// Receive returns the next response message from the server.
+func (s SyncServiceVerifySyncClientStream) Receive() (*v1.ListSyncEntriesResponse, error) {
+	var res v1.ListSyncEntriesResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
+	}
+	return &res, nil
 }
 
-// RunSync calls godwit.v1.SyncService.RunSync.
-func (c *syncServiceClient) RunSync(ctx context.Context, req *connect.Request[v1.RunSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.runSync.CallUnary(ctx, req)
-}
-
-// PauseSync calls godwit.v1.SyncService.PauseSync.
-func (c *syncServiceClient) PauseSync(ctx context.Context, req *connect.Request[v1.PauseSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.pauseSync.CallUnary(ctx, req)
-}
-
-// ResumeSync calls godwit.v1.SyncService.ResumeSync.
-func (c *syncServiceClient) ResumeSync(ctx context.Context, req *connect.Request[v1.ResumeSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.resumeSync.CallUnary(ctx, req)
-}
-
-// CancelSync calls godwit.v1.SyncService.CancelSync.
-func (c *syncServiceClient) CancelSync(ctx context.Context, req *connect.Request[v1.CancelSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.cancelSync.CallUnary(ctx, req)
-}
-
-// ApproveSync calls godwit.v1.SyncService.ApproveSync.
-func (c *syncServiceClient) ApproveSync(ctx context.Context, req *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.approveSync.CallUnary(ctx, req)
-}
-
-// AcknowledgeSync calls godwit.v1.SyncService.AcknowledgeSync.
-func (c *syncServiceClient) AcknowledgeSync(ctx context.Context, req *connect.Request[v1.AcknowledgeSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return c.acknowledgeSync.CallUnary(ctx, req)
-}
-
-// DeleteSync calls godwit.v1.SyncService.DeleteSync.
-func (c *syncServiceClient) DeleteSync(ctx context.Context, req *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error) {
-	return c.deleteSync.CallUnary(ctx, req)
-}
-
-// ExplainSync calls godwit.v1.SyncService.ExplainSync.
-func (c *syncServiceClient) ExplainSync(ctx context.Context, req *connect.Request[v1.ExplainSyncRequest]) (*connect.Response[v1.ExplainSyncResponse], error) {
-	return c.explainSync.CallUnary(ctx, req)
-}
-
-// WatchSync calls godwit.v1.SyncService.WatchSync.
-func (c *syncServiceClient) WatchSync(ctx context.Context, req *connect.Request[v1.WatchSyncRequest]) (*connect.ServerStreamForClient[v1.Sync], error) {
-	return c.watchSync.CallServerStream(ctx, req)
-}
-
-// ListSyncEntries calls godwit.v1.SyncService.ListSyncEntries.
-func (c *syncServiceClient) ListSyncEntries(ctx context.Context, req *connect.Request[v1.ListSyncEntriesRequest]) (*connect.ServerStreamForClient[v1.ListSyncEntriesResponse], error) {
-	return c.listSyncEntries.CallServerStream(ctx, req)
-}
-
-// VerifySync calls godwit.v1.SyncService.VerifySync.
-func (c *syncServiceClient) VerifySync(ctx context.Context, req *connect.Request[v1.VerifySyncRequest]) (*connect.ServerStreamForClient[v1.ListSyncEntriesResponse], error) {
-	return c.verifySync.CallServerStream(ctx, req)
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s SyncServiceVerifySyncClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // SyncServiceHandler is an implementation of the godwit.v1.SyncService service.
@@ -332,254 +295,491 @@ type SyncServiceHandler interface {
 	// Creates a sync. Idempotent by name: the same settings return the existing sync, and different
 	// settings fail with id.conflict. If the webhook has no secret, the response contains a generated
 	// secret.
-	CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error)
+	CreateSync(context.Context, *v1.CreateSyncRequest) (*v1.Sync, error)
 	// Returns the name of the sync for a single copy or move of a folder, and changes nothing. The
 	// same work gets the same name, so that it is resumed. Other folders, servers, users or selections
 	// of files get another name.
-	NameSync(context.Context, *connect.Request[v1.NameSyncRequest]) (*connect.Response[v1.NameSyncResponse], error)
+	NameSync(context.Context, *v1.NameSyncRequest) (*v1.NameSyncResponse, error)
 	// Changes some settings, and keeps the others and the index. An unfinished run is canceled if the
 	// change concerns which files are copied, replaced or deleted.
-	UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error)
-	GetSync(context.Context, *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error)
-	ListSyncs(context.Context, *connect.Request[v1.ListSyncsRequest]) (*connect.Response[v1.ListSyncsResponse], error)
+	UpdateSync(context.Context, *v1.UpdateSyncRequest) (*v1.Sync, error)
+	GetSync(context.Context, *v1.GetSyncRequest) (*v1.Sync, error)
+	ListSyncs(context.Context, *v1.ListSyncsRequest) (*v1.ListSyncsResponse, error)
 	// Requests a run that lists the source after this call, and returns that run. An unfinished run
 	// is resumed and ends first; all calls until then share the run that follows it.
-	RunSync(context.Context, *connect.Request[v1.RunSyncRequest]) (*connect.Response[v1.Sync], error)
-	PauseSync(context.Context, *connect.Request[v1.PauseSyncRequest]) (*connect.Response[v1.Sync], error)
+	RunSync(context.Context, *v1.RunSyncRequest) (*v1.Sync, error)
+	PauseSync(context.Context, *v1.PauseSyncRequest) (*v1.Sync, error)
 	// Ends a pause. An unfinished run is followed by a new one, as in RunSync.
-	ResumeSync(context.Context, *connect.Request[v1.ResumeSyncRequest]) (*connect.Response[v1.Sync], error)
+	ResumeSync(context.Context, *v1.ResumeSyncRequest) (*v1.Sync, error)
 	// Ends the run. Copied files stay, and the next run does not copy them again. During a dry run, a
 	// paused run stays.
-	CancelSync(context.Context, *connect.Request[v1.CancelSyncRequest]) (*connect.Response[v1.Sync], error)
+	CancelSync(context.Context, *v1.CancelSyncRequest) (*v1.Sync, error)
 	// Allows the deletions that wait for approval. They are followed by a new run, as in RunSync.
-	ApproveSync(context.Context, *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error)
+	ApproveSync(context.Context, *v1.ApproveSyncRequest) (*v1.Sync, error)
 	// Records that a user has seen why the sync needs attention. A doubt then needs none while it recurs, and
 	// an overdue or silent sync none until that state begins again. A sync that is paused or has never run
 	// still needs attention.
-	AcknowledgeSync(context.Context, *connect.Request[v1.AcknowledgeSyncRequest]) (*connect.Response[v1.Sync], error)
+	AcknowledgeSync(context.Context, *v1.AcknowledgeSyncRequest) (*v1.Sync, error)
 	// Removes a sync with its index and report. The files at the destination stay.
-	DeleteSync(context.Context, *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error)
+	DeleteSync(context.Context, *v1.DeleteSyncRequest) (*v1.DeleteSyncResponse, error)
 	// Reports what a sync is doing or waiting for.
-	ExplainSync(context.Context, *connect.Request[v1.ExplainSyncRequest]) (*connect.Response[v1.ExplainSyncResponse], error)
+	ExplainSync(context.Context, *v1.ExplainSyncRequest) (*v1.ExplainSyncResponse, error)
 	// Streams the sync as it changes, until the run has ended.
-	WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest], *connect.ServerStream[v1.Sync]) error
+	WatchSync(context.Context, *v1.WatchSyncRequest, SyncServiceWatchSyncServerStream) error
 	// Streams the report of a run in the byte order of paths.
-	ListSyncEntries(context.Context, *connect.Request[v1.ListSyncEntriesRequest], *connect.ServerStream[v1.ListSyncEntriesResponse]) error
+	ListSyncEntries(context.Context, *v1.ListSyncEntriesRequest, SyncServiceListSyncEntriesServerStream) error
 	// Compares the destination with the sync's index, without reading the source, and streams an
 	// entry for each file. The outcome is UNCHANGED if the file matches, FAILED (with the difference)
 	// if it does not, or SKIPPED if the index has no checksum for its content.
-	VerifySync(context.Context, *connect.Request[v1.VerifySyncRequest], *connect.ServerStream[v1.ListSyncEntriesResponse]) error
+	VerifySync(context.Context, *v1.VerifySyncRequest, SyncServiceVerifySyncServerStream) error
 }
 
-// NewSyncServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewSyncServiceHandler(svc SyncServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	syncServiceMethods := v1.File_godwit_v1_sync_proto.Services().ByName("SyncService").Methods()
-	syncServiceCreateSyncHandler := connect.NewUnaryHandler(
-		SyncServiceCreateSyncProcedure,
-		svc.CreateSync,
-		connect.WithSchema(syncServiceMethods.ByName("CreateSync")),
-		connect.WithHandlerOptions(opts...),
+// RegisterSyncServiceHandler registers svc as the godwit.v1.SyncService implementation on server.
+func RegisterSyncServiceHandler(server *connect.Server, svc SyncServiceHandler) {
+	adapter := syncServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: syncServiceCreateSyncSpec(), Handler: adapter.createSync},
+		connect.Method{Spec: syncServiceNameSyncSpec(), Handler: adapter.nameSync},
+		connect.Method{Spec: syncServiceUpdateSyncSpec(), Handler: adapter.updateSync},
+		connect.Method{Spec: syncServiceGetSyncSpec(), Handler: adapter.getSync},
+		connect.Method{Spec: syncServiceListSyncsSpec(), Handler: adapter.listSyncs},
+		connect.Method{Spec: syncServiceRunSyncSpec(), Handler: adapter.runSync},
+		connect.Method{Spec: syncServicePauseSyncSpec(), Handler: adapter.pauseSync},
+		connect.Method{Spec: syncServiceResumeSyncSpec(), Handler: adapter.resumeSync},
+		connect.Method{Spec: syncServiceCancelSyncSpec(), Handler: adapter.cancelSync},
+		connect.Method{Spec: syncServiceApproveSyncSpec(), Handler: adapter.approveSync},
+		connect.Method{Spec: syncServiceAcknowledgeSyncSpec(), Handler: adapter.acknowledgeSync},
+		connect.Method{Spec: syncServiceDeleteSyncSpec(), Handler: adapter.deleteSync},
+		connect.Method{Spec: syncServiceExplainSyncSpec(), Handler: adapter.explainSync},
+		connect.Method{Spec: syncServiceWatchSyncSpec(), Handler: adapter.watchSync},
+		connect.Method{Spec: syncServiceListSyncEntriesSpec(), Handler: adapter.listSyncEntries},
+		connect.Method{Spec: syncServiceVerifySyncSpec(), Handler: adapter.verifySync},
 	)
-	syncServiceNameSyncHandler := connect.NewUnaryHandler(
-		SyncServiceNameSyncProcedure,
-		svc.NameSync,
-		connect.WithSchema(syncServiceMethods.ByName("NameSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceUpdateSyncHandler := connect.NewUnaryHandler(
-		SyncServiceUpdateSyncProcedure,
-		svc.UpdateSync,
-		connect.WithSchema(syncServiceMethods.ByName("UpdateSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceGetSyncHandler := connect.NewUnaryHandler(
-		SyncServiceGetSyncProcedure,
-		svc.GetSync,
-		connect.WithSchema(syncServiceMethods.ByName("GetSync")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceListSyncsHandler := connect.NewUnaryHandler(
-		SyncServiceListSyncsProcedure,
-		svc.ListSyncs,
-		connect.WithSchema(syncServiceMethods.ByName("ListSyncs")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceRunSyncHandler := connect.NewUnaryHandler(
-		SyncServiceRunSyncProcedure,
-		svc.RunSync,
-		connect.WithSchema(syncServiceMethods.ByName("RunSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServicePauseSyncHandler := connect.NewUnaryHandler(
-		SyncServicePauseSyncProcedure,
-		svc.PauseSync,
-		connect.WithSchema(syncServiceMethods.ByName("PauseSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceResumeSyncHandler := connect.NewUnaryHandler(
-		SyncServiceResumeSyncProcedure,
-		svc.ResumeSync,
-		connect.WithSchema(syncServiceMethods.ByName("ResumeSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceCancelSyncHandler := connect.NewUnaryHandler(
-		SyncServiceCancelSyncProcedure,
-		svc.CancelSync,
-		connect.WithSchema(syncServiceMethods.ByName("CancelSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceApproveSyncHandler := connect.NewUnaryHandler(
-		SyncServiceApproveSyncProcedure,
-		svc.ApproveSync,
-		connect.WithSchema(syncServiceMethods.ByName("ApproveSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceAcknowledgeSyncHandler := connect.NewUnaryHandler(
-		SyncServiceAcknowledgeSyncProcedure,
-		svc.AcknowledgeSync,
-		connect.WithSchema(syncServiceMethods.ByName("AcknowledgeSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceDeleteSyncHandler := connect.NewUnaryHandler(
-		SyncServiceDeleteSyncProcedure,
-		svc.DeleteSync,
-		connect.WithSchema(syncServiceMethods.ByName("DeleteSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceExplainSyncHandler := connect.NewUnaryHandler(
-		SyncServiceExplainSyncProcedure,
-		svc.ExplainSync,
-		connect.WithSchema(syncServiceMethods.ByName("ExplainSync")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceWatchSyncHandler := connect.NewServerStreamHandler(
-		SyncServiceWatchSyncProcedure,
-		svc.WatchSync,
-		connect.WithSchema(syncServiceMethods.ByName("WatchSync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceListSyncEntriesHandler := connect.NewServerStreamHandler(
-		SyncServiceListSyncEntriesProcedure,
-		svc.ListSyncEntries,
-		connect.WithSchema(syncServiceMethods.ByName("ListSyncEntries")),
-		connect.WithHandlerOptions(opts...),
-	)
-	syncServiceVerifySyncHandler := connect.NewServerStreamHandler(
-		SyncServiceVerifySyncProcedure,
-		svc.VerifySync,
-		connect.WithSchema(syncServiceMethods.ByName("VerifySync")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.SyncService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case SyncServiceCreateSyncProcedure:
-			syncServiceCreateSyncHandler.ServeHTTP(w, r)
-		case SyncServiceNameSyncProcedure:
-			syncServiceNameSyncHandler.ServeHTTP(w, r)
-		case SyncServiceUpdateSyncProcedure:
-			syncServiceUpdateSyncHandler.ServeHTTP(w, r)
-		case SyncServiceGetSyncProcedure:
-			syncServiceGetSyncHandler.ServeHTTP(w, r)
-		case SyncServiceListSyncsProcedure:
-			syncServiceListSyncsHandler.ServeHTTP(w, r)
-		case SyncServiceRunSyncProcedure:
-			syncServiceRunSyncHandler.ServeHTTP(w, r)
-		case SyncServicePauseSyncProcedure:
-			syncServicePauseSyncHandler.ServeHTTP(w, r)
-		case SyncServiceResumeSyncProcedure:
-			syncServiceResumeSyncHandler.ServeHTTP(w, r)
-		case SyncServiceCancelSyncProcedure:
-			syncServiceCancelSyncHandler.ServeHTTP(w, r)
-		case SyncServiceApproveSyncProcedure:
-			syncServiceApproveSyncHandler.ServeHTTP(w, r)
-		case SyncServiceAcknowledgeSyncProcedure:
-			syncServiceAcknowledgeSyncHandler.ServeHTTP(w, r)
-		case SyncServiceDeleteSyncProcedure:
-			syncServiceDeleteSyncHandler.ServeHTTP(w, r)
-		case SyncServiceExplainSyncProcedure:
-			syncServiceExplainSyncHandler.ServeHTTP(w, r)
-		case SyncServiceWatchSyncProcedure:
-			syncServiceWatchSyncHandler.ServeHTTP(w, r)
-		case SyncServiceListSyncEntriesProcedure:
-			syncServiceListSyncEntriesHandler.ServeHTTP(w, r)
-		case SyncServiceVerifySyncProcedure:
-			syncServiceVerifySyncHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// SyncServiceWatchSyncServerStream is the server stream for the SyncService's WatchSync RPC.
+type SyncServiceWatchSyncServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s SyncServiceWatchSyncServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s SyncServiceWatchSyncServerStream) Send(res *v1.Sync) error {
+	return s.stream.Send(res)
+}
+
+// SyncServiceListSyncEntriesServerStream is the server stream for the SyncService's ListSyncEntries
+// RPC.
+type SyncServiceListSyncEntriesServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s SyncServiceListSyncEntriesServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s SyncServiceListSyncEntriesServerStream) Send(res *v1.ListSyncEntriesResponse) error {
+	return s.stream.Send(res)
+}
+
+// SyncServiceVerifySyncServerStream is the server stream for the SyncService's VerifySync RPC.
+type SyncServiceVerifySyncServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s SyncServiceVerifySyncServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s SyncServiceVerifySyncServerStream) Send(res *v1.ListSyncEntriesResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedSyncServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedSyncServiceHandler struct{}
 
-func (UnimplementedSyncServiceHandler) CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.CreateSync is not implemented"))
+func (UnimplementedSyncServiceHandler) CreateSync(context.Context, *v1.CreateSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.CreateSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) NameSync(context.Context, *connect.Request[v1.NameSyncRequest]) (*connect.Response[v1.NameSyncResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.NameSync is not implemented"))
+func (UnimplementedSyncServiceHandler) NameSync(context.Context, *v1.NameSyncRequest) (*v1.NameSyncResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.NameSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.UpdateSync is not implemented"))
+func (UnimplementedSyncServiceHandler) UpdateSync(context.Context, *v1.UpdateSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.UpdateSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) GetSync(context.Context, *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.GetSync is not implemented"))
+func (UnimplementedSyncServiceHandler) GetSync(context.Context, *v1.GetSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.GetSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) ListSyncs(context.Context, *connect.Request[v1.ListSyncsRequest]) (*connect.Response[v1.ListSyncsResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.ListSyncs is not implemented"))
+func (UnimplementedSyncServiceHandler) ListSyncs(context.Context, *v1.ListSyncsRequest) (*v1.ListSyncsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.ListSyncs is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) RunSync(context.Context, *connect.Request[v1.RunSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.RunSync is not implemented"))
+func (UnimplementedSyncServiceHandler) RunSync(context.Context, *v1.RunSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.RunSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) PauseSync(context.Context, *connect.Request[v1.PauseSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.PauseSync is not implemented"))
+func (UnimplementedSyncServiceHandler) PauseSync(context.Context, *v1.PauseSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.PauseSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) ResumeSync(context.Context, *connect.Request[v1.ResumeSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.ResumeSync is not implemented"))
+func (UnimplementedSyncServiceHandler) ResumeSync(context.Context, *v1.ResumeSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.ResumeSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) CancelSync(context.Context, *connect.Request[v1.CancelSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.CancelSync is not implemented"))
+func (UnimplementedSyncServiceHandler) CancelSync(context.Context, *v1.CancelSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.CancelSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) ApproveSync(context.Context, *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.ApproveSync is not implemented"))
+func (UnimplementedSyncServiceHandler) ApproveSync(context.Context, *v1.ApproveSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.ApproveSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) AcknowledgeSync(context.Context, *connect.Request[v1.AcknowledgeSyncRequest]) (*connect.Response[v1.Sync], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.AcknowledgeSync is not implemented"))
+func (UnimplementedSyncServiceHandler) AcknowledgeSync(context.Context, *v1.AcknowledgeSyncRequest) (*v1.Sync, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.AcknowledgeSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) DeleteSync(context.Context, *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.DeleteSync is not implemented"))
+func (UnimplementedSyncServiceHandler) DeleteSync(context.Context, *v1.DeleteSyncRequest) (*v1.DeleteSyncResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.DeleteSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) ExplainSync(context.Context, *connect.Request[v1.ExplainSyncRequest]) (*connect.Response[v1.ExplainSyncResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.ExplainSync is not implemented"))
+func (UnimplementedSyncServiceHandler) ExplainSync(context.Context, *v1.ExplainSyncRequest) (*v1.ExplainSyncResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.ExplainSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest], *connect.ServerStream[v1.Sync]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.WatchSync is not implemented"))
+func (UnimplementedSyncServiceHandler) WatchSync(context.Context, *v1.WatchSyncRequest, SyncServiceWatchSyncServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.WatchSync is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) ListSyncEntries(context.Context, *connect.Request[v1.ListSyncEntriesRequest], *connect.ServerStream[v1.ListSyncEntriesResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.ListSyncEntries is not implemented"))
+func (UnimplementedSyncServiceHandler) ListSyncEntries(context.Context, *v1.ListSyncEntriesRequest, SyncServiceListSyncEntriesServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.ListSyncEntries is not implemented")
 }
 
-func (UnimplementedSyncServiceHandler) VerifySync(context.Context, *connect.Request[v1.VerifySyncRequest], *connect.ServerStream[v1.ListSyncEntriesResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.VerifySync is not implemented"))
+func (UnimplementedSyncServiceHandler) VerifySync(context.Context, *v1.VerifySyncRequest, SyncServiceVerifySyncServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "godwit.v1.SyncService.VerifySync is not implemented")
+}
+
+type syncServiceClient struct {
+	client *connect.Client
+}
+
+func (c *syncServiceClient) CreateSync(ctx context.Context, req *v1.CreateSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServiceCreateSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) NameSync(ctx context.Context, req *v1.NameSyncRequest) (*v1.NameSyncResponse, error) {
+	var res v1.NameSyncResponse
+	if err := c.client.CallUnary(ctx, syncServiceNameSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) UpdateSync(ctx context.Context, req *v1.UpdateSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServiceUpdateSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) GetSync(ctx context.Context, req *v1.GetSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServiceGetSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) ListSyncs(ctx context.Context, req *v1.ListSyncsRequest) (*v1.ListSyncsResponse, error) {
+	var res v1.ListSyncsResponse
+	if err := c.client.CallUnary(ctx, syncServiceListSyncsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) RunSync(ctx context.Context, req *v1.RunSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServiceRunSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) PauseSync(ctx context.Context, req *v1.PauseSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServicePauseSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) ResumeSync(ctx context.Context, req *v1.ResumeSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServiceResumeSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) CancelSync(ctx context.Context, req *v1.CancelSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServiceCancelSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) ApproveSync(ctx context.Context, req *v1.ApproveSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServiceApproveSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) AcknowledgeSync(ctx context.Context, req *v1.AcknowledgeSyncRequest) (*v1.Sync, error) {
+	var res v1.Sync
+	if err := c.client.CallUnary(ctx, syncServiceAcknowledgeSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) DeleteSync(ctx context.Context, req *v1.DeleteSyncRequest) (*v1.DeleteSyncResponse, error) {
+	var res v1.DeleteSyncResponse
+	if err := c.client.CallUnary(ctx, syncServiceDeleteSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) ExplainSync(ctx context.Context, req *v1.ExplainSyncRequest) (*v1.ExplainSyncResponse, error) {
+	var res v1.ExplainSyncResponse
+	if err := c.client.CallUnary(ctx, syncServiceExplainSyncSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *syncServiceClient) WatchSync(ctx context.Context, req *v1.WatchSyncRequest) (SyncServiceWatchSyncClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, syncServiceWatchSyncSpec(), req)
+	if err != nil {
+		return SyncServiceWatchSyncClientStream{}, err
+	}
+	return SyncServiceWatchSyncClientStream{stream: stream}, nil
+}
+
+func (c *syncServiceClient) ListSyncEntries(ctx context.Context, req *v1.ListSyncEntriesRequest) (SyncServiceListSyncEntriesClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, syncServiceListSyncEntriesSpec(), req)
+	if err != nil {
+		return SyncServiceListSyncEntriesClientStream{}, err
+	}
+	return SyncServiceListSyncEntriesClientStream{stream: stream}, nil
+}
+
+func (c *syncServiceClient) VerifySync(ctx context.Context, req *v1.VerifySyncRequest) (SyncServiceVerifySyncClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, syncServiceVerifySyncSpec(), req)
+	if err != nil {
+		return SyncServiceVerifySyncClientStream{}, err
+	}
+	return SyncServiceVerifySyncClientStream{stream: stream}, nil
+}
+
+type syncServiceHandler struct{ svc SyncServiceHandler }
+
+func (h syncServiceHandler) createSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) nameSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.NameSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.NameSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) updateSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UpdateSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UpdateSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) getSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) listSyncs(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListSyncsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListSyncs(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) runSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RunSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RunSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) pauseSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PauseSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PauseSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) resumeSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ResumeSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ResumeSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) cancelSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CancelSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CancelSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) approveSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ApproveSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ApproveSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) acknowledgeSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AcknowledgeSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AcknowledgeSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) deleteSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) explainSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ExplainSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ExplainSync(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h syncServiceHandler) watchSync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.WatchSyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.WatchSync(ctx, &req, SyncServiceWatchSyncServerStream{stream: stream})
+}
+
+func (h syncServiceHandler) listSyncEntries(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListSyncEntriesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ListSyncEntries(ctx, &req, SyncServiceListSyncEntriesServerStream{stream: stream})
+}
+
+func (h syncServiceHandler) verifySync(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.VerifySyncRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.VerifySync(ctx, &req, SyncServiceVerifySyncServerStream{stream: stream})
 }

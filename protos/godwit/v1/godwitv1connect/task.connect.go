@@ -5,261 +5,286 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// TaskServiceName is the fully-qualified name of the TaskService service.
 	TaskServiceName = "godwit.v1.TaskService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// TaskServiceGetTaskProcedure is the fully-qualified name of the TaskService's GetTask RPC.
+	// TaskServiceGetTaskProcedure is the procedure name of the TaskService's GetTask RPC.
 	TaskServiceGetTaskProcedure = "/godwit.v1.TaskService/GetTask"
-	// TaskServiceListTasksProcedure is the fully-qualified name of the TaskService's ListTasks RPC.
+	// TaskServiceListTasksProcedure is the procedure name of the TaskService's ListTasks RPC.
 	TaskServiceListTasksProcedure = "/godwit.v1.TaskService/ListTasks"
-	// TaskServiceRedeliverTaskProcedure is the fully-qualified name of the TaskService's RedeliverTask
-	// RPC.
+	// TaskServiceRedeliverTaskProcedure is the procedure name of the TaskService's RedeliverTask RPC.
 	TaskServiceRedeliverTaskProcedure = "/godwit.v1.TaskService/RedeliverTask"
-	// TaskServiceUpdateTaskProcedure is the fully-qualified name of the TaskService's UpdateTask RPC.
+	// TaskServiceUpdateTaskProcedure is the procedure name of the TaskService's UpdateTask RPC.
 	TaskServiceUpdateTaskProcedure = "/godwit.v1.TaskService/UpdateTask"
-	// TaskServiceCancelTaskProcedure is the fully-qualified name of the TaskService's CancelTask RPC.
+	// TaskServiceCancelTaskProcedure is the procedure name of the TaskService's CancelTask RPC.
 	TaskServiceCancelTaskProcedure = "/godwit.v1.TaskService/CancelTask"
-	// TaskServiceDeleteTaskProcedure is the fully-qualified name of the TaskService's DeleteTask RPC.
+	// TaskServiceDeleteTaskProcedure is the procedure name of the TaskService's DeleteTask RPC.
 	TaskServiceDeleteTaskProcedure = "/godwit.v1.TaskService/DeleteTask"
+)
+
+var (
+	taskServiceGetTaskSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_task_proto.Services().ByName("TaskService").Methods().ByName("GetTask"),
+			Procedure:        TaskServiceGetTaskProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	taskServiceListTasksSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_task_proto.Services().ByName("TaskService").Methods().ByName("ListTasks"),
+			Procedure:        TaskServiceListTasksProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	taskServiceRedeliverTaskSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_task_proto.Services().ByName("TaskService").Methods().ByName("RedeliverTask"),
+			Procedure:  TaskServiceRedeliverTaskProcedure,
+		}
+	})
+	taskServiceUpdateTaskSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_task_proto.Services().ByName("TaskService").Methods().ByName("UpdateTask"),
+			Procedure:  TaskServiceUpdateTaskProcedure,
+		}
+	})
+	taskServiceCancelTaskSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_task_proto.Services().ByName("TaskService").Methods().ByName("CancelTask"),
+			Procedure:  TaskServiceCancelTaskProcedure,
+		}
+	})
+	taskServiceDeleteTaskSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_task_proto.Services().ByName("TaskService").Methods().ByName("DeleteTask"),
+			Procedure:  TaskServiceDeleteTaskProcedure,
+		}
+	})
 )
 
 // TaskServiceClient is a client for the godwit.v1.TaskService service.
 type TaskServiceClient interface {
-	GetTask(context.Context, *connect.Request[v1.GetTaskRequest]) (*connect.Response[v1.Task], error)
-	ListTasks(context.Context, *connect.Request[v1.ListTasksRequest]) (*connect.Response[v1.ListTasksResponse], error)
+	GetTask(context.Context, *v1.GetTaskRequest) (*v1.Task, error)
+	ListTasks(context.Context, *v1.ListTasksRequest) (*v1.ListTasksResponse, error)
 	// Delivers an abandoned or successful task again, under the same id.
-	RedeliverTask(context.Context, *connect.Request[v1.RedeliverTaskRequest]) (*connect.Response[v1.Task], error)
+	RedeliverTask(context.Context, *v1.RedeliverTaskRequest) (*v1.Task, error)
 	// Changes the webhook that a task calls, and restarts its attempts. The first attempt is made
 	// immediately.
-	UpdateTask(context.Context, *connect.Request[v1.UpdateTaskRequest]) (*connect.Response[v1.Task], error)
+	UpdateTask(context.Context, *v1.UpdateTaskRequest) (*v1.Task, error)
 	// Abandons a task, which becomes DEAD_LETTER with the error task.canceled. Has no effect on a
 	// task that has ended.
-	CancelTask(context.Context, *connect.Request[v1.CancelTaskRequest]) (*connect.Response[v1.Task], error)
+	CancelTask(context.Context, *v1.CancelTaskRequest) (*v1.Task, error)
 	// Fails with state.conflict if the task has not ended.
-	DeleteTask(context.Context, *connect.Request[v1.DeleteTaskRequest]) (*connect.Response[v1.DeleteTaskResponse], error)
+	DeleteTask(context.Context, *v1.DeleteTaskRequest) (*v1.DeleteTaskResponse, error)
 }
 
-// NewTaskServiceClient constructs a client for the godwit.v1.TaskService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewTaskServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) TaskServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	taskServiceMethods := v1.File_godwit_v1_task_proto.Services().ByName("TaskService").Methods()
-	return &taskServiceClient{
-		getTask: connect.NewClient[v1.GetTaskRequest, v1.Task](
-			httpClient,
-			baseURL+TaskServiceGetTaskProcedure,
-			connect.WithSchema(taskServiceMethods.ByName("GetTask")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listTasks: connect.NewClient[v1.ListTasksRequest, v1.ListTasksResponse](
-			httpClient,
-			baseURL+TaskServiceListTasksProcedure,
-			connect.WithSchema(taskServiceMethods.ByName("ListTasks")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		redeliverTask: connect.NewClient[v1.RedeliverTaskRequest, v1.Task](
-			httpClient,
-			baseURL+TaskServiceRedeliverTaskProcedure,
-			connect.WithSchema(taskServiceMethods.ByName("RedeliverTask")),
-			connect.WithClientOptions(opts...),
-		),
-		updateTask: connect.NewClient[v1.UpdateTaskRequest, v1.Task](
-			httpClient,
-			baseURL+TaskServiceUpdateTaskProcedure,
-			connect.WithSchema(taskServiceMethods.ByName("UpdateTask")),
-			connect.WithClientOptions(opts...),
-		),
-		cancelTask: connect.NewClient[v1.CancelTaskRequest, v1.Task](
-			httpClient,
-			baseURL+TaskServiceCancelTaskProcedure,
-			connect.WithSchema(taskServiceMethods.ByName("CancelTask")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteTask: connect.NewClient[v1.DeleteTaskRequest, v1.DeleteTaskResponse](
-			httpClient,
-			baseURL+TaskServiceDeleteTaskProcedure,
-			connect.WithSchema(taskServiceMethods.ByName("DeleteTask")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// taskServiceClient implements TaskServiceClient.
-type taskServiceClient struct {
-	getTask       *connect.Client[v1.GetTaskRequest, v1.Task]
-	listTasks     *connect.Client[v1.ListTasksRequest, v1.ListTasksResponse]
-	redeliverTask *connect.Client[v1.RedeliverTaskRequest, v1.Task]
-	updateTask    *connect.Client[v1.UpdateTaskRequest, v1.Task]
-	cancelTask    *connect.Client[v1.CancelTaskRequest, v1.Task]
-	deleteTask    *connect.Client[v1.DeleteTaskRequest, v1.DeleteTaskResponse]
-}
-
-// GetTask calls godwit.v1.TaskService.GetTask.
-func (c *taskServiceClient) GetTask(ctx context.Context, req *connect.Request[v1.GetTaskRequest]) (*connect.Response[v1.Task], error) {
-	return c.getTask.CallUnary(ctx, req)
-}
-
-// ListTasks calls godwit.v1.TaskService.ListTasks.
-func (c *taskServiceClient) ListTasks(ctx context.Context, req *connect.Request[v1.ListTasksRequest]) (*connect.Response[v1.ListTasksResponse], error) {
-	return c.listTasks.CallUnary(ctx, req)
-}
-
-// RedeliverTask calls godwit.v1.TaskService.RedeliverTask.
-func (c *taskServiceClient) RedeliverTask(ctx context.Context, req *connect.Request[v1.RedeliverTaskRequest]) (*connect.Response[v1.Task], error) {
-	return c.redeliverTask.CallUnary(ctx, req)
-}
-
-// UpdateTask calls godwit.v1.TaskService.UpdateTask.
-func (c *taskServiceClient) UpdateTask(ctx context.Context, req *connect.Request[v1.UpdateTaskRequest]) (*connect.Response[v1.Task], error) {
-	return c.updateTask.CallUnary(ctx, req)
-}
-
-// CancelTask calls godwit.v1.TaskService.CancelTask.
-func (c *taskServiceClient) CancelTask(ctx context.Context, req *connect.Request[v1.CancelTaskRequest]) (*connect.Response[v1.Task], error) {
-	return c.cancelTask.CallUnary(ctx, req)
-}
-
-// DeleteTask calls godwit.v1.TaskService.DeleteTask.
-func (c *taskServiceClient) DeleteTask(ctx context.Context, req *connect.Request[v1.DeleteTaskRequest]) (*connect.Response[v1.DeleteTaskResponse], error) {
-	return c.deleteTask.CallUnary(ctx, req)
+// NewTaskServiceClient constructs a client for the godwit.v1.TaskService service. Multiple service
+// clients may share a single connect.Client.
+func NewTaskServiceClient(client *connect.Client) TaskServiceClient {
+	return &taskServiceClient{client: client}
 }
 
 // TaskServiceHandler is an implementation of the godwit.v1.TaskService service.
 type TaskServiceHandler interface {
-	GetTask(context.Context, *connect.Request[v1.GetTaskRequest]) (*connect.Response[v1.Task], error)
-	ListTasks(context.Context, *connect.Request[v1.ListTasksRequest]) (*connect.Response[v1.ListTasksResponse], error)
+	GetTask(context.Context, *v1.GetTaskRequest) (*v1.Task, error)
+	ListTasks(context.Context, *v1.ListTasksRequest) (*v1.ListTasksResponse, error)
 	// Delivers an abandoned or successful task again, under the same id.
-	RedeliverTask(context.Context, *connect.Request[v1.RedeliverTaskRequest]) (*connect.Response[v1.Task], error)
+	RedeliverTask(context.Context, *v1.RedeliverTaskRequest) (*v1.Task, error)
 	// Changes the webhook that a task calls, and restarts its attempts. The first attempt is made
 	// immediately.
-	UpdateTask(context.Context, *connect.Request[v1.UpdateTaskRequest]) (*connect.Response[v1.Task], error)
+	UpdateTask(context.Context, *v1.UpdateTaskRequest) (*v1.Task, error)
 	// Abandons a task, which becomes DEAD_LETTER with the error task.canceled. Has no effect on a
 	// task that has ended.
-	CancelTask(context.Context, *connect.Request[v1.CancelTaskRequest]) (*connect.Response[v1.Task], error)
+	CancelTask(context.Context, *v1.CancelTaskRequest) (*v1.Task, error)
 	// Fails with state.conflict if the task has not ended.
-	DeleteTask(context.Context, *connect.Request[v1.DeleteTaskRequest]) (*connect.Response[v1.DeleteTaskResponse], error)
+	DeleteTask(context.Context, *v1.DeleteTaskRequest) (*v1.DeleteTaskResponse, error)
 }
 
-// NewTaskServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewTaskServiceHandler(svc TaskServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	taskServiceMethods := v1.File_godwit_v1_task_proto.Services().ByName("TaskService").Methods()
-	taskServiceGetTaskHandler := connect.NewUnaryHandler(
-		TaskServiceGetTaskProcedure,
-		svc.GetTask,
-		connect.WithSchema(taskServiceMethods.ByName("GetTask")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
+// RegisterTaskServiceHandler registers svc as the godwit.v1.TaskService implementation on server.
+func RegisterTaskServiceHandler(server *connect.Server, svc TaskServiceHandler) {
+	adapter := taskServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: taskServiceGetTaskSpec(), Handler: adapter.getTask},
+		connect.Method{Spec: taskServiceListTasksSpec(), Handler: adapter.listTasks},
+		connect.Method{Spec: taskServiceRedeliverTaskSpec(), Handler: adapter.redeliverTask},
+		connect.Method{Spec: taskServiceUpdateTaskSpec(), Handler: adapter.updateTask},
+		connect.Method{Spec: taskServiceCancelTaskSpec(), Handler: adapter.cancelTask},
+		connect.Method{Spec: taskServiceDeleteTaskSpec(), Handler: adapter.deleteTask},
 	)
-	taskServiceListTasksHandler := connect.NewUnaryHandler(
-		TaskServiceListTasksProcedure,
-		svc.ListTasks,
-		connect.WithSchema(taskServiceMethods.ByName("ListTasks")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	taskServiceRedeliverTaskHandler := connect.NewUnaryHandler(
-		TaskServiceRedeliverTaskProcedure,
-		svc.RedeliverTask,
-		connect.WithSchema(taskServiceMethods.ByName("RedeliverTask")),
-		connect.WithHandlerOptions(opts...),
-	)
-	taskServiceUpdateTaskHandler := connect.NewUnaryHandler(
-		TaskServiceUpdateTaskProcedure,
-		svc.UpdateTask,
-		connect.WithSchema(taskServiceMethods.ByName("UpdateTask")),
-		connect.WithHandlerOptions(opts...),
-	)
-	taskServiceCancelTaskHandler := connect.NewUnaryHandler(
-		TaskServiceCancelTaskProcedure,
-		svc.CancelTask,
-		connect.WithSchema(taskServiceMethods.ByName("CancelTask")),
-		connect.WithHandlerOptions(opts...),
-	)
-	taskServiceDeleteTaskHandler := connect.NewUnaryHandler(
-		TaskServiceDeleteTaskProcedure,
-		svc.DeleteTask,
-		connect.WithSchema(taskServiceMethods.ByName("DeleteTask")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.TaskService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case TaskServiceGetTaskProcedure:
-			taskServiceGetTaskHandler.ServeHTTP(w, r)
-		case TaskServiceListTasksProcedure:
-			taskServiceListTasksHandler.ServeHTTP(w, r)
-		case TaskServiceRedeliverTaskProcedure:
-			taskServiceRedeliverTaskHandler.ServeHTTP(w, r)
-		case TaskServiceUpdateTaskProcedure:
-			taskServiceUpdateTaskHandler.ServeHTTP(w, r)
-		case TaskServiceCancelTaskProcedure:
-			taskServiceCancelTaskHandler.ServeHTTP(w, r)
-		case TaskServiceDeleteTaskProcedure:
-			taskServiceDeleteTaskHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedTaskServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedTaskServiceHandler struct{}
 
-func (UnimplementedTaskServiceHandler) GetTask(context.Context, *connect.Request[v1.GetTaskRequest]) (*connect.Response[v1.Task], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TaskService.GetTask is not implemented"))
+func (UnimplementedTaskServiceHandler) GetTask(context.Context, *v1.GetTaskRequest) (*v1.Task, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TaskService.GetTask is not implemented")
 }
 
-func (UnimplementedTaskServiceHandler) ListTasks(context.Context, *connect.Request[v1.ListTasksRequest]) (*connect.Response[v1.ListTasksResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TaskService.ListTasks is not implemented"))
+func (UnimplementedTaskServiceHandler) ListTasks(context.Context, *v1.ListTasksRequest) (*v1.ListTasksResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TaskService.ListTasks is not implemented")
 }
 
-func (UnimplementedTaskServiceHandler) RedeliverTask(context.Context, *connect.Request[v1.RedeliverTaskRequest]) (*connect.Response[v1.Task], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TaskService.RedeliverTask is not implemented"))
+func (UnimplementedTaskServiceHandler) RedeliverTask(context.Context, *v1.RedeliverTaskRequest) (*v1.Task, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TaskService.RedeliverTask is not implemented")
 }
 
-func (UnimplementedTaskServiceHandler) UpdateTask(context.Context, *connect.Request[v1.UpdateTaskRequest]) (*connect.Response[v1.Task], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TaskService.UpdateTask is not implemented"))
+func (UnimplementedTaskServiceHandler) UpdateTask(context.Context, *v1.UpdateTaskRequest) (*v1.Task, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TaskService.UpdateTask is not implemented")
 }
 
-func (UnimplementedTaskServiceHandler) CancelTask(context.Context, *connect.Request[v1.CancelTaskRequest]) (*connect.Response[v1.Task], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TaskService.CancelTask is not implemented"))
+func (UnimplementedTaskServiceHandler) CancelTask(context.Context, *v1.CancelTaskRequest) (*v1.Task, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TaskService.CancelTask is not implemented")
 }
 
-func (UnimplementedTaskServiceHandler) DeleteTask(context.Context, *connect.Request[v1.DeleteTaskRequest]) (*connect.Response[v1.DeleteTaskResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TaskService.DeleteTask is not implemented"))
+func (UnimplementedTaskServiceHandler) DeleteTask(context.Context, *v1.DeleteTaskRequest) (*v1.DeleteTaskResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TaskService.DeleteTask is not implemented")
+}
+
+type taskServiceClient struct {
+	client *connect.Client
+}
+
+func (c *taskServiceClient) GetTask(ctx context.Context, req *v1.GetTaskRequest) (*v1.Task, error) {
+	var res v1.Task
+	if err := c.client.CallUnary(ctx, taskServiceGetTaskSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *taskServiceClient) ListTasks(ctx context.Context, req *v1.ListTasksRequest) (*v1.ListTasksResponse, error) {
+	var res v1.ListTasksResponse
+	if err := c.client.CallUnary(ctx, taskServiceListTasksSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *taskServiceClient) RedeliverTask(ctx context.Context, req *v1.RedeliverTaskRequest) (*v1.Task, error) {
+	var res v1.Task
+	if err := c.client.CallUnary(ctx, taskServiceRedeliverTaskSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *taskServiceClient) UpdateTask(ctx context.Context, req *v1.UpdateTaskRequest) (*v1.Task, error) {
+	var res v1.Task
+	if err := c.client.CallUnary(ctx, taskServiceUpdateTaskSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *taskServiceClient) CancelTask(ctx context.Context, req *v1.CancelTaskRequest) (*v1.Task, error) {
+	var res v1.Task
+	if err := c.client.CallUnary(ctx, taskServiceCancelTaskSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *taskServiceClient) DeleteTask(ctx context.Context, req *v1.DeleteTaskRequest) (*v1.DeleteTaskResponse, error) {
+	var res v1.DeleteTaskResponse
+	if err := c.client.CallUnary(ctx, taskServiceDeleteTaskSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type taskServiceHandler struct{ svc TaskServiceHandler }
+
+func (h taskServiceHandler) getTask(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetTaskRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetTask(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h taskServiceHandler) listTasks(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListTasksRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListTasks(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h taskServiceHandler) redeliverTask(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RedeliverTaskRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RedeliverTask(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h taskServiceHandler) updateTask(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UpdateTaskRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UpdateTask(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h taskServiceHandler) cancelTask(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CancelTaskRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CancelTask(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h taskServiceHandler) deleteTask(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteTaskRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteTask(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

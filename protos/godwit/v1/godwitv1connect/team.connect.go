@@ -6,468 +6,528 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// TeamServiceName is the fully-qualified name of the TeamService service.
 	TeamServiceName = "godwit.v1.TeamService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// TeamServiceGetCallerProcedure is the fully-qualified name of the TeamService's GetCaller RPC.
+	// TeamServiceGetCallerProcedure is the procedure name of the TeamService's GetCaller RPC.
 	TeamServiceGetCallerProcedure = "/godwit.v1.TeamService/GetCaller"
-	// TeamServiceCreateNamespaceProcedure is the fully-qualified name of the TeamService's
-	// CreateNamespace RPC.
+	// TeamServiceCreateNamespaceProcedure is the procedure name of the TeamService's CreateNamespace
+	// RPC.
 	TeamServiceCreateNamespaceProcedure = "/godwit.v1.TeamService/CreateNamespace"
-	// TeamServiceGetNamespaceProcedure is the fully-qualified name of the TeamService's GetNamespace
-	// RPC.
+	// TeamServiceGetNamespaceProcedure is the procedure name of the TeamService's GetNamespace RPC.
 	TeamServiceGetNamespaceProcedure = "/godwit.v1.TeamService/GetNamespace"
-	// TeamServiceListNamespacesProcedure is the fully-qualified name of the TeamService's
-	// ListNamespaces RPC.
+	// TeamServiceListNamespacesProcedure is the procedure name of the TeamService's ListNamespaces RPC.
 	TeamServiceListNamespacesProcedure = "/godwit.v1.TeamService/ListNamespaces"
-	// TeamServiceUpdateNamespaceProcedure is the fully-qualified name of the TeamService's
-	// UpdateNamespace RPC.
+	// TeamServiceUpdateNamespaceProcedure is the procedure name of the TeamService's UpdateNamespace
+	// RPC.
 	TeamServiceUpdateNamespaceProcedure = "/godwit.v1.TeamService/UpdateNamespace"
-	// TeamServiceDeleteNamespaceProcedure is the fully-qualified name of the TeamService's
-	// DeleteNamespace RPC.
+	// TeamServiceDeleteNamespaceProcedure is the procedure name of the TeamService's DeleteNamespace
+	// RPC.
 	TeamServiceDeleteNamespaceProcedure = "/godwit.v1.TeamService/DeleteNamespace"
-	// TeamServiceCreateTokenProcedure is the fully-qualified name of the TeamService's CreateToken RPC.
+	// TeamServiceCreateTokenProcedure is the procedure name of the TeamService's CreateToken RPC.
 	TeamServiceCreateTokenProcedure = "/godwit.v1.TeamService/CreateToken"
-	// TeamServiceListTokensProcedure is the fully-qualified name of the TeamService's ListTokens RPC.
+	// TeamServiceListTokensProcedure is the procedure name of the TeamService's ListTokens RPC.
 	TeamServiceListTokensProcedure = "/godwit.v1.TeamService/ListTokens"
-	// TeamServiceRevokeTokenProcedure is the fully-qualified name of the TeamService's RevokeToken RPC.
+	// TeamServiceRevokeTokenProcedure is the procedure name of the TeamService's RevokeToken RPC.
 	TeamServiceRevokeTokenProcedure = "/godwit.v1.TeamService/RevokeToken"
-	// TeamServiceCreateBindingProcedure is the fully-qualified name of the TeamService's CreateBinding
-	// RPC.
+	// TeamServiceCreateBindingProcedure is the procedure name of the TeamService's CreateBinding RPC.
 	TeamServiceCreateBindingProcedure = "/godwit.v1.TeamService/CreateBinding"
-	// TeamServiceListBindingsProcedure is the fully-qualified name of the TeamService's ListBindings
-	// RPC.
+	// TeamServiceListBindingsProcedure is the procedure name of the TeamService's ListBindings RPC.
 	TeamServiceListBindingsProcedure = "/godwit.v1.TeamService/ListBindings"
-	// TeamServiceDeleteBindingProcedure is the fully-qualified name of the TeamService's DeleteBinding
-	// RPC.
+	// TeamServiceDeleteBindingProcedure is the procedure name of the TeamService's DeleteBinding RPC.
 	TeamServiceDeleteBindingProcedure = "/godwit.v1.TeamService/DeleteBinding"
+)
+
+var (
+	teamServiceGetCallerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("GetCaller"),
+			Procedure:        TeamServiceGetCallerProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	teamServiceCreateNamespaceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("CreateNamespace"),
+			Procedure:        TeamServiceCreateNamespaceProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	teamServiceGetNamespaceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("GetNamespace"),
+			Procedure:        TeamServiceGetNamespaceProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	teamServiceListNamespacesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("ListNamespaces"),
+			Procedure:        TeamServiceListNamespacesProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	teamServiceUpdateNamespaceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("UpdateNamespace"),
+			Procedure:        TeamServiceUpdateNamespaceProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	teamServiceDeleteNamespaceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("DeleteNamespace"),
+			Procedure:        TeamServiceDeleteNamespaceProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	teamServiceCreateTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("CreateToken"),
+			Procedure:  TeamServiceCreateTokenProcedure,
+		}
+	})
+	teamServiceListTokensSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("ListTokens"),
+			Procedure:        TeamServiceListTokensProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	teamServiceRevokeTokenSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("RevokeToken"),
+			Procedure:        TeamServiceRevokeTokenProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	teamServiceCreateBindingSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("CreateBinding"),
+			Procedure:        TeamServiceCreateBindingProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	teamServiceListBindingsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("ListBindings"),
+			Procedure:        TeamServiceListBindingsProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	teamServiceDeleteBindingSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods().ByName("DeleteBinding"),
+			Procedure:        TeamServiceDeleteBindingProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 )
 
 // TeamServiceClient is a client for the godwit.v1.TeamService service.
 type TeamServiceClient interface {
 	// Describes the caller. Every authenticated caller may call it.
-	GetCaller(context.Context, *connect.Request[v1.GetCallerRequest]) (*connect.Response[v1.Caller], error)
+	GetCaller(context.Context, *v1.GetCallerRequest) (*v1.Caller, error)
 	// Idempotent by name: fails with namespace.exists if the namespace has other settings. Roots
 	// that do not exist are created.
-	CreateNamespace(context.Context, *connect.Request[v1.CreateNamespaceRequest]) (*connect.Response[v1.Namespace], error)
-	GetNamespace(context.Context, *connect.Request[v1.GetNamespaceRequest]) (*connect.Response[v1.Namespace], error)
+	CreateNamespace(context.Context, *v1.CreateNamespaceRequest) (*v1.Namespace, error)
+	GetNamespace(context.Context, *v1.GetNamespaceRequest) (*v1.Namespace, error)
 	// Lists the namespaces that the caller may select.
-	ListNamespaces(context.Context, *connect.Request[v1.ListNamespacesRequest]) (*connect.Response[v1.ListNamespacesResponse], error)
-	UpdateNamespace(context.Context, *connect.Request[v1.UpdateNamespaceRequest]) (*connect.Response[v1.Namespace], error)
+	ListNamespaces(context.Context, *v1.ListNamespacesRequest) (*v1.ListNamespacesResponse, error)
+	UpdateNamespace(context.Context, *v1.UpdateNamespaceRequest) (*v1.Namespace, error)
 	// Removes a namespace with its tokens and bindings. Fails with namespace.in_use while the
 	// namespace owns anything else.
-	DeleteNamespace(context.Context, *connect.Request[v1.DeleteNamespaceRequest]) (*connect.Response[v1.DeleteNamespaceResponse], error)
+	DeleteNamespace(context.Context, *v1.DeleteNamespaceRequest) (*v1.DeleteNamespaceResponse, error)
 	// Creates a token in the namespace of the call. Fails with token.exists if a token of that
 	// name has not expired.
-	CreateToken(context.Context, *connect.Request[v1.CreateTokenRequest]) (*connect.Response[v1.Token], error)
+	CreateToken(context.Context, *v1.CreateTokenRequest) (*v1.Token, error)
 	// Lists the tokens of the namespace that the header Godwit-Namespace names. Without the
 	// header, the role "root" gets all tokens.
-	ListTokens(context.Context, *connect.Request[v1.ListTokensRequest]) (*connect.Response[v1.ListTokensResponse], error)
+	ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error)
 	// Removes a token. All nodes refuse it and end its streams within 10 seconds.
-	RevokeToken(context.Context, *connect.Request[v1.RevokeTokenRequest]) (*connect.Response[v1.RevokeTokenResponse], error)
+	RevokeToken(context.Context, *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error)
 	// Creates a binding in the namespace of the call, or returns an existing identical binding.
-	CreateBinding(context.Context, *connect.Request[v1.CreateBindingRequest]) (*connect.Response[v1.Binding], error)
+	CreateBinding(context.Context, *v1.CreateBindingRequest) (*v1.Binding, error)
 	// Selects bindings as ListTokens selects tokens.
-	ListBindings(context.Context, *connect.Request[v1.ListBindingsRequest]) (*connect.Response[v1.ListBindingsResponse], error)
-	DeleteBinding(context.Context, *connect.Request[v1.DeleteBindingRequest]) (*connect.Response[v1.DeleteBindingResponse], error)
+	ListBindings(context.Context, *v1.ListBindingsRequest) (*v1.ListBindingsResponse, error)
+	DeleteBinding(context.Context, *v1.DeleteBindingRequest) (*v1.DeleteBindingResponse, error)
 }
 
-// NewTeamServiceClient constructs a client for the godwit.v1.TeamService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewTeamServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) TeamServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	teamServiceMethods := v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods()
-	return &teamServiceClient{
-		getCaller: connect.NewClient[v1.GetCallerRequest, v1.Caller](
-			httpClient,
-			baseURL+TeamServiceGetCallerProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("GetCaller")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		createNamespace: connect.NewClient[v1.CreateNamespaceRequest, v1.Namespace](
-			httpClient,
-			baseURL+TeamServiceCreateNamespaceProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("CreateNamespace")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		getNamespace: connect.NewClient[v1.GetNamespaceRequest, v1.Namespace](
-			httpClient,
-			baseURL+TeamServiceGetNamespaceProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("GetNamespace")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listNamespaces: connect.NewClient[v1.ListNamespacesRequest, v1.ListNamespacesResponse](
-			httpClient,
-			baseURL+TeamServiceListNamespacesProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("ListNamespaces")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		updateNamespace: connect.NewClient[v1.UpdateNamespaceRequest, v1.Namespace](
-			httpClient,
-			baseURL+TeamServiceUpdateNamespaceProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("UpdateNamespace")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		deleteNamespace: connect.NewClient[v1.DeleteNamespaceRequest, v1.DeleteNamespaceResponse](
-			httpClient,
-			baseURL+TeamServiceDeleteNamespaceProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("DeleteNamespace")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		createToken: connect.NewClient[v1.CreateTokenRequest, v1.Token](
-			httpClient,
-			baseURL+TeamServiceCreateTokenProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("CreateToken")),
-			connect.WithClientOptions(opts...),
-		),
-		listTokens: connect.NewClient[v1.ListTokensRequest, v1.ListTokensResponse](
-			httpClient,
-			baseURL+TeamServiceListTokensProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("ListTokens")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		revokeToken: connect.NewClient[v1.RevokeTokenRequest, v1.RevokeTokenResponse](
-			httpClient,
-			baseURL+TeamServiceRevokeTokenProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("RevokeToken")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		createBinding: connect.NewClient[v1.CreateBindingRequest, v1.Binding](
-			httpClient,
-			baseURL+TeamServiceCreateBindingProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("CreateBinding")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-		listBindings: connect.NewClient[v1.ListBindingsRequest, v1.ListBindingsResponse](
-			httpClient,
-			baseURL+TeamServiceListBindingsProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("ListBindings")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		deleteBinding: connect.NewClient[v1.DeleteBindingRequest, v1.DeleteBindingResponse](
-			httpClient,
-			baseURL+TeamServiceDeleteBindingProcedure,
-			connect.WithSchema(teamServiceMethods.ByName("DeleteBinding")),
-			connect.WithIdempotency(connect.IdempotencyIdempotent),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// teamServiceClient implements TeamServiceClient.
-type teamServiceClient struct {
-	getCaller       *connect.Client[v1.GetCallerRequest, v1.Caller]
-	createNamespace *connect.Client[v1.CreateNamespaceRequest, v1.Namespace]
-	getNamespace    *connect.Client[v1.GetNamespaceRequest, v1.Namespace]
-	listNamespaces  *connect.Client[v1.ListNamespacesRequest, v1.ListNamespacesResponse]
-	updateNamespace *connect.Client[v1.UpdateNamespaceRequest, v1.Namespace]
-	deleteNamespace *connect.Client[v1.DeleteNamespaceRequest, v1.DeleteNamespaceResponse]
-	createToken     *connect.Client[v1.CreateTokenRequest, v1.Token]
-	listTokens      *connect.Client[v1.ListTokensRequest, v1.ListTokensResponse]
-	revokeToken     *connect.Client[v1.RevokeTokenRequest, v1.RevokeTokenResponse]
-	createBinding   *connect.Client[v1.CreateBindingRequest, v1.Binding]
-	listBindings    *connect.Client[v1.ListBindingsRequest, v1.ListBindingsResponse]
-	deleteBinding   *connect.Client[v1.DeleteBindingRequest, v1.DeleteBindingResponse]
-}
-
-// GetCaller calls godwit.v1.TeamService.GetCaller.
-func (c *teamServiceClient) GetCaller(ctx context.Context, req *connect.Request[v1.GetCallerRequest]) (*connect.Response[v1.Caller], error) {
-	return c.getCaller.CallUnary(ctx, req)
-}
-
-// CreateNamespace calls godwit.v1.TeamService.CreateNamespace.
-func (c *teamServiceClient) CreateNamespace(ctx context.Context, req *connect.Request[v1.CreateNamespaceRequest]) (*connect.Response[v1.Namespace], error) {
-	return c.createNamespace.CallUnary(ctx, req)
-}
-
-// GetNamespace calls godwit.v1.TeamService.GetNamespace.
-func (c *teamServiceClient) GetNamespace(ctx context.Context, req *connect.Request[v1.GetNamespaceRequest]) (*connect.Response[v1.Namespace], error) {
-	return c.getNamespace.CallUnary(ctx, req)
-}
-
-// ListNamespaces calls godwit.v1.TeamService.ListNamespaces.
-func (c *teamServiceClient) ListNamespaces(ctx context.Context, req *connect.Request[v1.ListNamespacesRequest]) (*connect.Response[v1.ListNamespacesResponse], error) {
-	return c.listNamespaces.CallUnary(ctx, req)
-}
-
-// UpdateNamespace calls godwit.v1.TeamService.UpdateNamespace.
-func (c *teamServiceClient) UpdateNamespace(ctx context.Context, req *connect.Request[v1.UpdateNamespaceRequest]) (*connect.Response[v1.Namespace], error) {
-	return c.updateNamespace.CallUnary(ctx, req)
-}
-
-// DeleteNamespace calls godwit.v1.TeamService.DeleteNamespace.
-func (c *teamServiceClient) DeleteNamespace(ctx context.Context, req *connect.Request[v1.DeleteNamespaceRequest]) (*connect.Response[v1.DeleteNamespaceResponse], error) {
-	return c.deleteNamespace.CallUnary(ctx, req)
-}
-
-// CreateToken calls godwit.v1.TeamService.CreateToken.
-func (c *teamServiceClient) CreateToken(ctx context.Context, req *connect.Request[v1.CreateTokenRequest]) (*connect.Response[v1.Token], error) {
-	return c.createToken.CallUnary(ctx, req)
-}
-
-// ListTokens calls godwit.v1.TeamService.ListTokens.
-func (c *teamServiceClient) ListTokens(ctx context.Context, req *connect.Request[v1.ListTokensRequest]) (*connect.Response[v1.ListTokensResponse], error) {
-	return c.listTokens.CallUnary(ctx, req)
-}
-
-// RevokeToken calls godwit.v1.TeamService.RevokeToken.
-func (c *teamServiceClient) RevokeToken(ctx context.Context, req *connect.Request[v1.RevokeTokenRequest]) (*connect.Response[v1.RevokeTokenResponse], error) {
-	return c.revokeToken.CallUnary(ctx, req)
-}
-
-// CreateBinding calls godwit.v1.TeamService.CreateBinding.
-func (c *teamServiceClient) CreateBinding(ctx context.Context, req *connect.Request[v1.CreateBindingRequest]) (*connect.Response[v1.Binding], error) {
-	return c.createBinding.CallUnary(ctx, req)
-}
-
-// ListBindings calls godwit.v1.TeamService.ListBindings.
-func (c *teamServiceClient) ListBindings(ctx context.Context, req *connect.Request[v1.ListBindingsRequest]) (*connect.Response[v1.ListBindingsResponse], error) {
-	return c.listBindings.CallUnary(ctx, req)
-}
-
-// DeleteBinding calls godwit.v1.TeamService.DeleteBinding.
-func (c *teamServiceClient) DeleteBinding(ctx context.Context, req *connect.Request[v1.DeleteBindingRequest]) (*connect.Response[v1.DeleteBindingResponse], error) {
-	return c.deleteBinding.CallUnary(ctx, req)
+// NewTeamServiceClient constructs a client for the godwit.v1.TeamService service. Multiple service
+// clients may share a single connect.Client.
+func NewTeamServiceClient(client *connect.Client) TeamServiceClient {
+	return &teamServiceClient{client: client}
 }
 
 // TeamServiceHandler is an implementation of the godwit.v1.TeamService service.
 type TeamServiceHandler interface {
 	// Describes the caller. Every authenticated caller may call it.
-	GetCaller(context.Context, *connect.Request[v1.GetCallerRequest]) (*connect.Response[v1.Caller], error)
+	GetCaller(context.Context, *v1.GetCallerRequest) (*v1.Caller, error)
 	// Idempotent by name: fails with namespace.exists if the namespace has other settings. Roots
 	// that do not exist are created.
-	CreateNamespace(context.Context, *connect.Request[v1.CreateNamespaceRequest]) (*connect.Response[v1.Namespace], error)
-	GetNamespace(context.Context, *connect.Request[v1.GetNamespaceRequest]) (*connect.Response[v1.Namespace], error)
+	CreateNamespace(context.Context, *v1.CreateNamespaceRequest) (*v1.Namespace, error)
+	GetNamespace(context.Context, *v1.GetNamespaceRequest) (*v1.Namespace, error)
 	// Lists the namespaces that the caller may select.
-	ListNamespaces(context.Context, *connect.Request[v1.ListNamespacesRequest]) (*connect.Response[v1.ListNamespacesResponse], error)
-	UpdateNamespace(context.Context, *connect.Request[v1.UpdateNamespaceRequest]) (*connect.Response[v1.Namespace], error)
+	ListNamespaces(context.Context, *v1.ListNamespacesRequest) (*v1.ListNamespacesResponse, error)
+	UpdateNamespace(context.Context, *v1.UpdateNamespaceRequest) (*v1.Namespace, error)
 	// Removes a namespace with its tokens and bindings. Fails with namespace.in_use while the
 	// namespace owns anything else.
-	DeleteNamespace(context.Context, *connect.Request[v1.DeleteNamespaceRequest]) (*connect.Response[v1.DeleteNamespaceResponse], error)
+	DeleteNamespace(context.Context, *v1.DeleteNamespaceRequest) (*v1.DeleteNamespaceResponse, error)
 	// Creates a token in the namespace of the call. Fails with token.exists if a token of that
 	// name has not expired.
-	CreateToken(context.Context, *connect.Request[v1.CreateTokenRequest]) (*connect.Response[v1.Token], error)
+	CreateToken(context.Context, *v1.CreateTokenRequest) (*v1.Token, error)
 	// Lists the tokens of the namespace that the header Godwit-Namespace names. Without the
 	// header, the role "root" gets all tokens.
-	ListTokens(context.Context, *connect.Request[v1.ListTokensRequest]) (*connect.Response[v1.ListTokensResponse], error)
+	ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error)
 	// Removes a token. All nodes refuse it and end its streams within 10 seconds.
-	RevokeToken(context.Context, *connect.Request[v1.RevokeTokenRequest]) (*connect.Response[v1.RevokeTokenResponse], error)
+	RevokeToken(context.Context, *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error)
 	// Creates a binding in the namespace of the call, or returns an existing identical binding.
-	CreateBinding(context.Context, *connect.Request[v1.CreateBindingRequest]) (*connect.Response[v1.Binding], error)
+	CreateBinding(context.Context, *v1.CreateBindingRequest) (*v1.Binding, error)
 	// Selects bindings as ListTokens selects tokens.
-	ListBindings(context.Context, *connect.Request[v1.ListBindingsRequest]) (*connect.Response[v1.ListBindingsResponse], error)
-	DeleteBinding(context.Context, *connect.Request[v1.DeleteBindingRequest]) (*connect.Response[v1.DeleteBindingResponse], error)
+	ListBindings(context.Context, *v1.ListBindingsRequest) (*v1.ListBindingsResponse, error)
+	DeleteBinding(context.Context, *v1.DeleteBindingRequest) (*v1.DeleteBindingResponse, error)
 }
 
-// NewTeamServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewTeamServiceHandler(svc TeamServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	teamServiceMethods := v1.File_godwit_v1_team_proto.Services().ByName("TeamService").Methods()
-	teamServiceGetCallerHandler := connect.NewUnaryHandler(
-		TeamServiceGetCallerProcedure,
-		svc.GetCaller,
-		connect.WithSchema(teamServiceMethods.ByName("GetCaller")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
+// RegisterTeamServiceHandler registers svc as the godwit.v1.TeamService implementation on server.
+func RegisterTeamServiceHandler(server *connect.Server, svc TeamServiceHandler) {
+	adapter := teamServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: teamServiceGetCallerSpec(), Handler: adapter.getCaller},
+		connect.Method{Spec: teamServiceCreateNamespaceSpec(), Handler: adapter.createNamespace},
+		connect.Method{Spec: teamServiceGetNamespaceSpec(), Handler: adapter.getNamespace},
+		connect.Method{Spec: teamServiceListNamespacesSpec(), Handler: adapter.listNamespaces},
+		connect.Method{Spec: teamServiceUpdateNamespaceSpec(), Handler: adapter.updateNamespace},
+		connect.Method{Spec: teamServiceDeleteNamespaceSpec(), Handler: adapter.deleteNamespace},
+		connect.Method{Spec: teamServiceCreateTokenSpec(), Handler: adapter.createToken},
+		connect.Method{Spec: teamServiceListTokensSpec(), Handler: adapter.listTokens},
+		connect.Method{Spec: teamServiceRevokeTokenSpec(), Handler: adapter.revokeToken},
+		connect.Method{Spec: teamServiceCreateBindingSpec(), Handler: adapter.createBinding},
+		connect.Method{Spec: teamServiceListBindingsSpec(), Handler: adapter.listBindings},
+		connect.Method{Spec: teamServiceDeleteBindingSpec(), Handler: adapter.deleteBinding},
 	)
-	teamServiceCreateNamespaceHandler := connect.NewUnaryHandler(
-		TeamServiceCreateNamespaceProcedure,
-		svc.CreateNamespace,
-		connect.WithSchema(teamServiceMethods.ByName("CreateNamespace")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceGetNamespaceHandler := connect.NewUnaryHandler(
-		TeamServiceGetNamespaceProcedure,
-		svc.GetNamespace,
-		connect.WithSchema(teamServiceMethods.ByName("GetNamespace")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceListNamespacesHandler := connect.NewUnaryHandler(
-		TeamServiceListNamespacesProcedure,
-		svc.ListNamespaces,
-		connect.WithSchema(teamServiceMethods.ByName("ListNamespaces")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceUpdateNamespaceHandler := connect.NewUnaryHandler(
-		TeamServiceUpdateNamespaceProcedure,
-		svc.UpdateNamespace,
-		connect.WithSchema(teamServiceMethods.ByName("UpdateNamespace")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceDeleteNamespaceHandler := connect.NewUnaryHandler(
-		TeamServiceDeleteNamespaceProcedure,
-		svc.DeleteNamespace,
-		connect.WithSchema(teamServiceMethods.ByName("DeleteNamespace")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceCreateTokenHandler := connect.NewUnaryHandler(
-		TeamServiceCreateTokenProcedure,
-		svc.CreateToken,
-		connect.WithSchema(teamServiceMethods.ByName("CreateToken")),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceListTokensHandler := connect.NewUnaryHandler(
-		TeamServiceListTokensProcedure,
-		svc.ListTokens,
-		connect.WithSchema(teamServiceMethods.ByName("ListTokens")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceRevokeTokenHandler := connect.NewUnaryHandler(
-		TeamServiceRevokeTokenProcedure,
-		svc.RevokeToken,
-		connect.WithSchema(teamServiceMethods.ByName("RevokeToken")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceCreateBindingHandler := connect.NewUnaryHandler(
-		TeamServiceCreateBindingProcedure,
-		svc.CreateBinding,
-		connect.WithSchema(teamServiceMethods.ByName("CreateBinding")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceListBindingsHandler := connect.NewUnaryHandler(
-		TeamServiceListBindingsProcedure,
-		svc.ListBindings,
-		connect.WithSchema(teamServiceMethods.ByName("ListBindings")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	teamServiceDeleteBindingHandler := connect.NewUnaryHandler(
-		TeamServiceDeleteBindingProcedure,
-		svc.DeleteBinding,
-		connect.WithSchema(teamServiceMethods.ByName("DeleteBinding")),
-		connect.WithIdempotency(connect.IdempotencyIdempotent),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.TeamService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case TeamServiceGetCallerProcedure:
-			teamServiceGetCallerHandler.ServeHTTP(w, r)
-		case TeamServiceCreateNamespaceProcedure:
-			teamServiceCreateNamespaceHandler.ServeHTTP(w, r)
-		case TeamServiceGetNamespaceProcedure:
-			teamServiceGetNamespaceHandler.ServeHTTP(w, r)
-		case TeamServiceListNamespacesProcedure:
-			teamServiceListNamespacesHandler.ServeHTTP(w, r)
-		case TeamServiceUpdateNamespaceProcedure:
-			teamServiceUpdateNamespaceHandler.ServeHTTP(w, r)
-		case TeamServiceDeleteNamespaceProcedure:
-			teamServiceDeleteNamespaceHandler.ServeHTTP(w, r)
-		case TeamServiceCreateTokenProcedure:
-			teamServiceCreateTokenHandler.ServeHTTP(w, r)
-		case TeamServiceListTokensProcedure:
-			teamServiceListTokensHandler.ServeHTTP(w, r)
-		case TeamServiceRevokeTokenProcedure:
-			teamServiceRevokeTokenHandler.ServeHTTP(w, r)
-		case TeamServiceCreateBindingProcedure:
-			teamServiceCreateBindingHandler.ServeHTTP(w, r)
-		case TeamServiceListBindingsProcedure:
-			teamServiceListBindingsHandler.ServeHTTP(w, r)
-		case TeamServiceDeleteBindingProcedure:
-			teamServiceDeleteBindingHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedTeamServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedTeamServiceHandler struct{}
 
-func (UnimplementedTeamServiceHandler) GetCaller(context.Context, *connect.Request[v1.GetCallerRequest]) (*connect.Response[v1.Caller], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.GetCaller is not implemented"))
+func (UnimplementedTeamServiceHandler) GetCaller(context.Context, *v1.GetCallerRequest) (*v1.Caller, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.GetCaller is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) CreateNamespace(context.Context, *connect.Request[v1.CreateNamespaceRequest]) (*connect.Response[v1.Namespace], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.CreateNamespace is not implemented"))
+func (UnimplementedTeamServiceHandler) CreateNamespace(context.Context, *v1.CreateNamespaceRequest) (*v1.Namespace, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.CreateNamespace is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) GetNamespace(context.Context, *connect.Request[v1.GetNamespaceRequest]) (*connect.Response[v1.Namespace], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.GetNamespace is not implemented"))
+func (UnimplementedTeamServiceHandler) GetNamespace(context.Context, *v1.GetNamespaceRequest) (*v1.Namespace, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.GetNamespace is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) ListNamespaces(context.Context, *connect.Request[v1.ListNamespacesRequest]) (*connect.Response[v1.ListNamespacesResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.ListNamespaces is not implemented"))
+func (UnimplementedTeamServiceHandler) ListNamespaces(context.Context, *v1.ListNamespacesRequest) (*v1.ListNamespacesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.ListNamespaces is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) UpdateNamespace(context.Context, *connect.Request[v1.UpdateNamespaceRequest]) (*connect.Response[v1.Namespace], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.UpdateNamespace is not implemented"))
+func (UnimplementedTeamServiceHandler) UpdateNamespace(context.Context, *v1.UpdateNamespaceRequest) (*v1.Namespace, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.UpdateNamespace is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) DeleteNamespace(context.Context, *connect.Request[v1.DeleteNamespaceRequest]) (*connect.Response[v1.DeleteNamespaceResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.DeleteNamespace is not implemented"))
+func (UnimplementedTeamServiceHandler) DeleteNamespace(context.Context, *v1.DeleteNamespaceRequest) (*v1.DeleteNamespaceResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.DeleteNamespace is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) CreateToken(context.Context, *connect.Request[v1.CreateTokenRequest]) (*connect.Response[v1.Token], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.CreateToken is not implemented"))
+func (UnimplementedTeamServiceHandler) CreateToken(context.Context, *v1.CreateTokenRequest) (*v1.Token, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.CreateToken is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) ListTokens(context.Context, *connect.Request[v1.ListTokensRequest]) (*connect.Response[v1.ListTokensResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.ListTokens is not implemented"))
+func (UnimplementedTeamServiceHandler) ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.ListTokens is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) RevokeToken(context.Context, *connect.Request[v1.RevokeTokenRequest]) (*connect.Response[v1.RevokeTokenResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.RevokeToken is not implemented"))
+func (UnimplementedTeamServiceHandler) RevokeToken(context.Context, *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.RevokeToken is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) CreateBinding(context.Context, *connect.Request[v1.CreateBindingRequest]) (*connect.Response[v1.Binding], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.CreateBinding is not implemented"))
+func (UnimplementedTeamServiceHandler) CreateBinding(context.Context, *v1.CreateBindingRequest) (*v1.Binding, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.CreateBinding is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) ListBindings(context.Context, *connect.Request[v1.ListBindingsRequest]) (*connect.Response[v1.ListBindingsResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.ListBindings is not implemented"))
+func (UnimplementedTeamServiceHandler) ListBindings(context.Context, *v1.ListBindingsRequest) (*v1.ListBindingsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.ListBindings is not implemented")
 }
 
-func (UnimplementedTeamServiceHandler) DeleteBinding(context.Context, *connect.Request[v1.DeleteBindingRequest]) (*connect.Response[v1.DeleteBindingResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TeamService.DeleteBinding is not implemented"))
+func (UnimplementedTeamServiceHandler) DeleteBinding(context.Context, *v1.DeleteBindingRequest) (*v1.DeleteBindingResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TeamService.DeleteBinding is not implemented")
+}
+
+type teamServiceClient struct {
+	client *connect.Client
+}
+
+func (c *teamServiceClient) GetCaller(ctx context.Context, req *v1.GetCallerRequest) (*v1.Caller, error) {
+	var res v1.Caller
+	if err := c.client.CallUnary(ctx, teamServiceGetCallerSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) CreateNamespace(ctx context.Context, req *v1.CreateNamespaceRequest) (*v1.Namespace, error) {
+	var res v1.Namespace
+	if err := c.client.CallUnary(ctx, teamServiceCreateNamespaceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) GetNamespace(ctx context.Context, req *v1.GetNamespaceRequest) (*v1.Namespace, error) {
+	var res v1.Namespace
+	if err := c.client.CallUnary(ctx, teamServiceGetNamespaceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) ListNamespaces(ctx context.Context, req *v1.ListNamespacesRequest) (*v1.ListNamespacesResponse, error) {
+	var res v1.ListNamespacesResponse
+	if err := c.client.CallUnary(ctx, teamServiceListNamespacesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) UpdateNamespace(ctx context.Context, req *v1.UpdateNamespaceRequest) (*v1.Namespace, error) {
+	var res v1.Namespace
+	if err := c.client.CallUnary(ctx, teamServiceUpdateNamespaceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) DeleteNamespace(ctx context.Context, req *v1.DeleteNamespaceRequest) (*v1.DeleteNamespaceResponse, error) {
+	var res v1.DeleteNamespaceResponse
+	if err := c.client.CallUnary(ctx, teamServiceDeleteNamespaceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) CreateToken(ctx context.Context, req *v1.CreateTokenRequest) (*v1.Token, error) {
+	var res v1.Token
+	if err := c.client.CallUnary(ctx, teamServiceCreateTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) ListTokens(ctx context.Context, req *v1.ListTokensRequest) (*v1.ListTokensResponse, error) {
+	var res v1.ListTokensResponse
+	if err := c.client.CallUnary(ctx, teamServiceListTokensSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) RevokeToken(ctx context.Context, req *v1.RevokeTokenRequest) (*v1.RevokeTokenResponse, error) {
+	var res v1.RevokeTokenResponse
+	if err := c.client.CallUnary(ctx, teamServiceRevokeTokenSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) CreateBinding(ctx context.Context, req *v1.CreateBindingRequest) (*v1.Binding, error) {
+	var res v1.Binding
+	if err := c.client.CallUnary(ctx, teamServiceCreateBindingSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) ListBindings(ctx context.Context, req *v1.ListBindingsRequest) (*v1.ListBindingsResponse, error) {
+	var res v1.ListBindingsResponse
+	if err := c.client.CallUnary(ctx, teamServiceListBindingsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *teamServiceClient) DeleteBinding(ctx context.Context, req *v1.DeleteBindingRequest) (*v1.DeleteBindingResponse, error) {
+	var res v1.DeleteBindingResponse
+	if err := c.client.CallUnary(ctx, teamServiceDeleteBindingSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type teamServiceHandler struct{ svc TeamServiceHandler }
+
+func (h teamServiceHandler) getCaller(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetCallerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetCaller(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) createNamespace(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateNamespaceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateNamespace(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) getNamespace(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetNamespaceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetNamespace(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) listNamespaces(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListNamespacesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListNamespaces(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) updateNamespace(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UpdateNamespaceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UpdateNamespace(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) deleteNamespace(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteNamespaceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteNamespace(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) createToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) listTokens(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListTokensRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListTokens(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) revokeToken(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevokeTokenRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevokeToken(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) createBinding(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateBindingRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateBinding(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) listBindings(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListBindingsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListBindings(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h teamServiceHandler) deleteBinding(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteBindingRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteBinding(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

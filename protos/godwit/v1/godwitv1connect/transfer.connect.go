@@ -7,97 +7,241 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
 	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// TransferServiceName is the fully-qualified name of the TransferService service.
 	TransferServiceName = "godwit.v1.TransferService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// TransferServiceCreateTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceCreateTransferProcedure is the procedure name of the TransferService's
 	// CreateTransfer RPC.
 	TransferServiceCreateTransferProcedure = "/godwit.v1.TransferService/CreateTransfer"
-	// TransferServiceCreateTransfersProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceCreateTransfersProcedure is the procedure name of the TransferService's
 	// CreateTransfers RPC.
 	TransferServiceCreateTransfersProcedure = "/godwit.v1.TransferService/CreateTransfers"
-	// TransferServiceGetTransferProcedure is the fully-qualified name of the TransferService's
-	// GetTransfer RPC.
+	// TransferServiceGetTransferProcedure is the procedure name of the TransferService's GetTransfer
+	// RPC.
 	TransferServiceGetTransferProcedure = "/godwit.v1.TransferService/GetTransfer"
-	// TransferServiceListTransfersProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceListTransfersProcedure is the procedure name of the TransferService's
 	// ListTransfers RPC.
 	TransferServiceListTransfersProcedure = "/godwit.v1.TransferService/ListTransfers"
-	// TransferServiceGetSummaryProcedure is the fully-qualified name of the TransferService's
-	// GetSummary RPC.
+	// TransferServiceGetSummaryProcedure is the procedure name of the TransferService's GetSummary RPC.
 	TransferServiceGetSummaryProcedure = "/godwit.v1.TransferService/GetSummary"
-	// TransferServiceUpdateTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceUpdateTransferProcedure is the procedure name of the TransferService's
 	// UpdateTransfer RPC.
 	TransferServiceUpdateTransferProcedure = "/godwit.v1.TransferService/UpdateTransfer"
-	// TransferServiceStartTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceStartTransferProcedure is the procedure name of the TransferService's
 	// StartTransfer RPC.
 	TransferServiceStartTransferProcedure = "/godwit.v1.TransferService/StartTransfer"
-	// TransferServicePauseTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServicePauseTransferProcedure is the procedure name of the TransferService's
 	// PauseTransfer RPC.
 	TransferServicePauseTransferProcedure = "/godwit.v1.TransferService/PauseTransfer"
-	// TransferServiceResumeTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceResumeTransferProcedure is the procedure name of the TransferService's
 	// ResumeTransfer RPC.
 	TransferServiceResumeTransferProcedure = "/godwit.v1.TransferService/ResumeTransfer"
-	// TransferServiceCancelTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceCancelTransferProcedure is the procedure name of the TransferService's
 	// CancelTransfer RPC.
 	TransferServiceCancelTransferProcedure = "/godwit.v1.TransferService/CancelTransfer"
-	// TransferServiceRetryTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceRetryTransferProcedure is the procedure name of the TransferService's
 	// RetryTransfer RPC.
 	TransferServiceRetryTransferProcedure = "/godwit.v1.TransferService/RetryTransfer"
-	// TransferServiceAcknowledgeTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceAcknowledgeTransferProcedure is the procedure name of the TransferService's
 	// AcknowledgeTransfer RPC.
 	TransferServiceAcknowledgeTransferProcedure = "/godwit.v1.TransferService/AcknowledgeTransfer"
-	// TransferServiceBulkTransfersProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceBulkTransfersProcedure is the procedure name of the TransferService's
 	// BulkTransfers RPC.
 	TransferServiceBulkTransfersProcedure = "/godwit.v1.TransferService/BulkTransfers"
-	// TransferServiceDeleteTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceDeleteTransferProcedure is the procedure name of the TransferService's
 	// DeleteTransfer RPC.
 	TransferServiceDeleteTransferProcedure = "/godwit.v1.TransferService/DeleteTransfer"
-	// TransferServiceWatchTransfersProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceWatchTransfersProcedure is the procedure name of the TransferService's
 	// WatchTransfers RPC.
 	TransferServiceWatchTransfersProcedure = "/godwit.v1.TransferService/WatchTransfers"
-	// TransferServiceSpoolSourceProcedure is the fully-qualified name of the TransferService's
-	// SpoolSource RPC.
+	// TransferServiceSpoolSourceProcedure is the procedure name of the TransferService's SpoolSource
+	// RPC.
 	TransferServiceSpoolSourceProcedure = "/godwit.v1.TransferService/SpoolSource"
-	// TransferServiceReadTransferProcedure is the fully-qualified name of the TransferService's
-	// ReadTransfer RPC.
+	// TransferServiceReadTransferProcedure is the procedure name of the TransferService's ReadTransfer
+	// RPC.
 	TransferServiceReadTransferProcedure = "/godwit.v1.TransferService/ReadTransfer"
-	// TransferServiceLinkContentProcedure is the fully-qualified name of the TransferService's
-	// LinkContent RPC.
+	// TransferServiceLinkContentProcedure is the procedure name of the TransferService's LinkContent
+	// RPC.
 	TransferServiceLinkContentProcedure = "/godwit.v1.TransferService/LinkContent"
-	// TransferServiceInspectSourceProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceInspectSourceProcedure is the procedure name of the TransferService's
 	// InspectSource RPC.
 	TransferServiceInspectSourceProcedure = "/godwit.v1.TransferService/InspectSource"
-	// TransferServiceFindResultProcedure is the fully-qualified name of the TransferService's
-	// FindResult RPC.
+	// TransferServiceFindResultProcedure is the procedure name of the TransferService's FindResult RPC.
 	TransferServiceFindResultProcedure = "/godwit.v1.TransferService/FindResult"
-	// TransferServiceExplainTransferProcedure is the fully-qualified name of the TransferService's
+	// TransferServiceExplainTransferProcedure is the procedure name of the TransferService's
 	// ExplainTransfer RPC.
 	TransferServiceExplainTransferProcedure = "/godwit.v1.TransferService/ExplainTransfer"
+)
+
+var (
+	transferServiceCreateTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("CreateTransfer"),
+			Procedure:  TransferServiceCreateTransferProcedure,
+		}
+	})
+	transferServiceCreateTransfersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("CreateTransfers"),
+			Procedure:  TransferServiceCreateTransfersProcedure,
+		}
+	})
+	transferServiceGetTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("GetTransfer"),
+			Procedure:        TransferServiceGetTransferProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	transferServiceListTransfersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("ListTransfers"),
+			Procedure:        TransferServiceListTransfersProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	transferServiceGetSummarySpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("GetSummary"),
+			Procedure:        TransferServiceGetSummaryProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	transferServiceUpdateTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("UpdateTransfer"),
+			Procedure:  TransferServiceUpdateTransferProcedure,
+		}
+	})
+	transferServiceStartTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("StartTransfer"),
+			Procedure:  TransferServiceStartTransferProcedure,
+		}
+	})
+	transferServicePauseTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("PauseTransfer"),
+			Procedure:  TransferServicePauseTransferProcedure,
+		}
+	})
+	transferServiceResumeTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("ResumeTransfer"),
+			Procedure:  TransferServiceResumeTransferProcedure,
+		}
+	})
+	transferServiceCancelTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("CancelTransfer"),
+			Procedure:  TransferServiceCancelTransferProcedure,
+		}
+	})
+	transferServiceRetryTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("RetryTransfer"),
+			Procedure:  TransferServiceRetryTransferProcedure,
+		}
+	})
+	transferServiceAcknowledgeTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("AcknowledgeTransfer"),
+			Procedure:  TransferServiceAcknowledgeTransferProcedure,
+		}
+	})
+	transferServiceBulkTransfersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("BulkTransfers"),
+			Procedure:  TransferServiceBulkTransfersProcedure,
+		}
+	})
+	transferServiceDeleteTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("DeleteTransfer"),
+			Procedure:  TransferServiceDeleteTransferProcedure,
+		}
+	})
+	transferServiceWatchTransfersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("WatchTransfers"),
+			Procedure:  TransferServiceWatchTransfersProcedure,
+		}
+	})
+	transferServiceSpoolSourceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeClient,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("SpoolSource"),
+			Procedure:  TransferServiceSpoolSourceProcedure,
+		}
+	})
+	transferServiceReadTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeServer,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("ReadTransfer"),
+			Procedure:  TransferServiceReadTransferProcedure,
+		}
+	})
+	transferServiceLinkContentSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("LinkContent"),
+			Procedure:  TransferServiceLinkContentProcedure,
+		}
+	})
+	transferServiceInspectSourceSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("InspectSource"),
+			Procedure:  TransferServiceInspectSourceProcedure,
+		}
+	})
+	transferServiceFindResultSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("FindResult"),
+			Procedure:  TransferServiceFindResultProcedure,
+		}
+	})
+	transferServiceExplainTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("ExplainTransfer"),
+			Procedure:        TransferServiceExplainTransferProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
 )
 
 // TransferServiceClient is a client for the godwit.v1.TransferService service.
@@ -106,325 +250,134 @@ type TransferServiceClient interface {
 	// a different spec fails with id.conflict. If that transfer had completed before the call and its
 	// result is gone or has changed, the call also fails with id.conflict. After the retention period, it
 	// returns a completed transfer if the result still exists.
-	CreateTransfer(context.Context, *connect.Request[v1.CreateTransferRequest]) (*connect.Response[v1.Transfer], error)
+	CreateTransfer(context.Context, *v1.CreateTransferRequest) (*v1.Transfer, error)
 	// Creates many transfers, each independently of the others. It is much faster than calling
 	// CreateTransfer for each.
-	CreateTransfers(context.Context, *connect.Request[v1.CreateTransfersRequest]) (*connect.Response[v1.CreateTransfersResponse], error)
-	GetTransfer(context.Context, *connect.Request[v1.GetTransferRequest]) (*connect.Response[v1.Transfer], error)
-	ListTransfers(context.Context, *connect.Request[v1.ListTransfersRequest]) (*connect.Response[v1.ListTransfersResponse], error)
+	CreateTransfers(context.Context, *v1.CreateTransfersRequest) (*v1.CreateTransfersResponse, error)
+	GetTransfer(context.Context, *v1.GetTransferRequest) (*v1.Transfer, error)
+	ListTransfers(context.Context, *v1.ListTransfersRequest) (*v1.ListTransfersResponse, error)
 	// Returns counts and rates. The cost does not depend on the number of transfers.
-	GetSummary(context.Context, *connect.Request[v1.GetSummaryRequest]) (*connect.Response[v1.Summary], error)
+	GetSummary(context.Context, *v1.GetSummaryRequest) (*v1.Summary, error)
 	// Changes source, headers, network, priority, cost policy, rate limit or start time. Absent
 	// fields stay unchanged.
-	UpdateTransfer(context.Context, *connect.Request[v1.UpdateTransferRequest]) (*connect.Response[v1.Transfer], error)
-	StartTransfer(context.Context, *connect.Request[v1.StartTransferRequest]) (*connect.Response[v1.Transfer], error)
-	PauseTransfer(context.Context, *connect.Request[v1.PauseTransferRequest]) (*connect.Response[v1.Transfer], error)
-	ResumeTransfer(context.Context, *connect.Request[v1.ResumeTransferRequest]) (*connect.Response[v1.Transfer], error)
-	CancelTransfer(context.Context, *connect.Request[v1.CancelTransferRequest]) (*connect.Response[v1.Transfer], error)
+	UpdateTransfer(context.Context, *v1.UpdateTransferRequest) (*v1.Transfer, error)
+	StartTransfer(context.Context, *v1.StartTransferRequest) (*v1.Transfer, error)
+	PauseTransfer(context.Context, *v1.PauseTransferRequest) (*v1.Transfer, error)
+	ResumeTransfer(context.Context, *v1.ResumeTransferRequest) (*v1.Transfer, error)
+	CancelTransfer(context.Context, *v1.CancelTransferRequest) (*v1.Transfer, error)
 	// Runs a failed transfer again, keeping its bytes.
-	RetryTransfer(context.Context, *connect.Request[v1.RetryTransferRequest]) (*connect.Response[v1.Transfer], error)
+	RetryTransfer(context.Context, *v1.RetryTransferRequest) (*v1.Transfer, error)
 	// Records that the caller has seen the end of a transfer. Fails with state.conflict if the
 	// transfer has not ended.
-	AcknowledgeTransfer(context.Context, *connect.Request[v1.AcknowledgeTransferRequest]) (*connect.Response[v1.Transfer], error)
+	AcknowledgeTransfer(context.Context, *v1.AcknowledgeTransferRequest) (*v1.Transfer, error)
 	// Applies one action to many transfers, and responds when it is done. The work stops if the
 	// caller disconnects; repeating the call processes the remaining transfers.
-	BulkTransfers(context.Context, *connect.Request[v1.BulkTransfersRequest]) (*connect.Response[v1.BulkTransfersResponse], error)
+	BulkTransfers(context.Context, *v1.BulkTransfersRequest) (*v1.BulkTransfersResponse, error)
 	// Removes an ended transfer, and the partial data of a failed transfer. It never removes the
 	// result.
-	DeleteTransfer(context.Context, *connect.Request[v1.DeleteTransferRequest]) (*connect.Response[v1.DeleteTransferResponse], error)
+	DeleteTransfer(context.Context, *v1.DeleteTransferRequest) (*v1.DeleteTransferResponse, error)
 	// Streams the current state of each transfer, and a new state after each change. Ends when all
 	// named transfers are terminal. A slow reader receives fewer states, but never stale states. A
 	// watch of 64 or more transfers may not see those that run for less than a second as RUNNING.
-	WatchTransfers(context.Context, *connect.Request[v1.WatchTransfersRequest]) (*connect.ServerStreamForClient[v1.WatchTransfersResponse], error)
+	WatchTransfers(context.Context, *v1.WatchTransfersRequest) (TransferServiceWatchTransfersClientStream, error)
 	// Receives the content for a later upload, and keeps it until the transfer that names it is
 	// deleted.
-	SpoolSource(context.Context) *connect.ClientStreamForClient[v1.SpoolSourceRequest, v1.SpoolSourceResponse]
+	SpoolSource(context.Context) (TransferServiceSpoolSourceClientStream, error)
 	// Streams the result from an offset. For an upload, the result is the body of the server's
 	// response.
-	ReadTransfer(context.Context, *connect.Request[v1.ReadTransferRequest]) (*connect.ServerStreamForClient[v1.ReadTransferResponse], error)
+	ReadTransfer(context.Context, *v1.ReadTransferRequest) (TransferServiceReadTransferClientStream, error)
 	// Returns a signed URL at which the content of a download can be read without a token.
-	LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error)
+	LinkContent(context.Context, *v1.LinkContentRequest) (*v1.LinkContentResponse, error)
 	// Describes the source of a download without creating a transfer.
-	InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error)
+	InspectSource(context.Context, *v1.InspectSourceRequest) (*v1.InspectSourceResponse, error)
 	// Reports whether the destination of a transfer already holds the current content of the source,
 	// so that nothing needs to be copied. It may read both.
-	FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error)
+	FindResult(context.Context, *v1.FindResultRequest) (*v1.FindResultResponse, error)
 	// Explains why a transfer is not running, or what limits it.
-	ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error)
+	ExplainTransfer(context.Context, *v1.ExplainTransferRequest) (*v1.ExplainTransferResponse, error)
 }
 
-// NewTransferServiceClient constructs a client for the godwit.v1.TransferService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewTransferServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) TransferServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	transferServiceMethods := v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods()
-	return &transferServiceClient{
-		createTransfer: connect.NewClient[v1.CreateTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServiceCreateTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("CreateTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		createTransfers: connect.NewClient[v1.CreateTransfersRequest, v1.CreateTransfersResponse](
-			httpClient,
-			baseURL+TransferServiceCreateTransfersProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("CreateTransfers")),
-			connect.WithClientOptions(opts...),
-		),
-		getTransfer: connect.NewClient[v1.GetTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServiceGetTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("GetTransfer")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listTransfers: connect.NewClient[v1.ListTransfersRequest, v1.ListTransfersResponse](
-			httpClient,
-			baseURL+TransferServiceListTransfersProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("ListTransfers")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		getSummary: connect.NewClient[v1.GetSummaryRequest, v1.Summary](
-			httpClient,
-			baseURL+TransferServiceGetSummaryProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("GetSummary")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		updateTransfer: connect.NewClient[v1.UpdateTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServiceUpdateTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("UpdateTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		startTransfer: connect.NewClient[v1.StartTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServiceStartTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("StartTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		pauseTransfer: connect.NewClient[v1.PauseTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServicePauseTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("PauseTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		resumeTransfer: connect.NewClient[v1.ResumeTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServiceResumeTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("ResumeTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		cancelTransfer: connect.NewClient[v1.CancelTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServiceCancelTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("CancelTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		retryTransfer: connect.NewClient[v1.RetryTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServiceRetryTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("RetryTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		acknowledgeTransfer: connect.NewClient[v1.AcknowledgeTransferRequest, v1.Transfer](
-			httpClient,
-			baseURL+TransferServiceAcknowledgeTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("AcknowledgeTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		bulkTransfers: connect.NewClient[v1.BulkTransfersRequest, v1.BulkTransfersResponse](
-			httpClient,
-			baseURL+TransferServiceBulkTransfersProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("BulkTransfers")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteTransfer: connect.NewClient[v1.DeleteTransferRequest, v1.DeleteTransferResponse](
-			httpClient,
-			baseURL+TransferServiceDeleteTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("DeleteTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		watchTransfers: connect.NewClient[v1.WatchTransfersRequest, v1.WatchTransfersResponse](
-			httpClient,
-			baseURL+TransferServiceWatchTransfersProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("WatchTransfers")),
-			connect.WithClientOptions(opts...),
-		),
-		spoolSource: connect.NewClient[v1.SpoolSourceRequest, v1.SpoolSourceResponse](
-			httpClient,
-			baseURL+TransferServiceSpoolSourceProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("SpoolSource")),
-			connect.WithClientOptions(opts...),
-		),
-		readTransfer: connect.NewClient[v1.ReadTransferRequest, v1.ReadTransferResponse](
-			httpClient,
-			baseURL+TransferServiceReadTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("ReadTransfer")),
-			connect.WithClientOptions(opts...),
-		),
-		linkContent: connect.NewClient[v1.LinkContentRequest, v1.LinkContentResponse](
-			httpClient,
-			baseURL+TransferServiceLinkContentProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("LinkContent")),
-			connect.WithClientOptions(opts...),
-		),
-		inspectSource: connect.NewClient[v1.InspectSourceRequest, v1.InspectSourceResponse](
-			httpClient,
-			baseURL+TransferServiceInspectSourceProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("InspectSource")),
-			connect.WithClientOptions(opts...),
-		),
-		findResult: connect.NewClient[v1.FindResultRequest, v1.FindResultResponse](
-			httpClient,
-			baseURL+TransferServiceFindResultProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("FindResult")),
-			connect.WithClientOptions(opts...),
-		),
-		explainTransfer: connect.NewClient[v1.ExplainTransferRequest, v1.ExplainTransferResponse](
-			httpClient,
-			baseURL+TransferServiceExplainTransferProcedure,
-			connect.WithSchema(transferServiceMethods.ByName("ExplainTransfer")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
+// NewTransferServiceClient constructs a client for the godwit.v1.TransferService service. Multiple
+// service clients may share a single connect.Client.
+func NewTransferServiceClient(client *connect.Client) TransferServiceClient {
+	return &transferServiceClient{client: client}
+}
+
+// TransferServiceWatchTransfersClientStream is the client stream for the TransferService's
+// WatchTransfers RPC.
+type TransferServiceWatchTransfersClientStream struct {
+	stream connect.ClientStream
+}
+
+// Receive returns the next response message from the server.
+func (s TransferServiceWatchTransfersClientStream) Receive() (*v1.WatchTransfersResponse, error) {
+	var res v1.WatchTransfersResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
 	}
+	return &res, nil
 }
 
-// transferServiceClient implements TransferServiceClient.
-type transferServiceClient struct {
-	createTransfer      *connect.Client[v1.CreateTransferRequest, v1.Transfer]
-	createTransfers     *connect.Client[v1.CreateTransfersRequest, v1.CreateTransfersResponse]
-	getTransfer         *connect.Client[v1.GetTransferRequest, v1.Transfer]
-	listTransfers       *connect.Client[v1.ListTransfersRequest, v1.ListTransfersResponse]
-	getSummary          *connect.Client[v1.GetSummaryRequest, v1.Summary]
-	updateTransfer      *connect.Client[v1.UpdateTransferRequest, v1.Transfer]
-	startTransfer       *connect.Client[v1.StartTransferRequest, v1.Transfer]
-	pauseTransfer       *connect.Client[v1.PauseTransferRequest, v1.Transfer]
-	resumeTransfer      *connect.Client[v1.ResumeTransferRequest, v1.Transfer]
-	cancelTransfer      *connect.Client[v1.CancelTransferRequest, v1.Transfer]
-	retryTransfer       *connect.Client[v1.RetryTransferRequest, v1.Transfer]
-	acknowledgeTransfer *connect.Client[v1.AcknowledgeTransferRequest, v1.Transfer]
-	bulkTransfers       *connect.Client[v1.BulkTransfersRequest, v1.BulkTransfersResponse]
-	deleteTransfer      *connect.Client[v1.DeleteTransferRequest, v1.DeleteTransferResponse]
-	watchTransfers      *connect.Client[v1.WatchTransfersRequest, v1.WatchTransfersResponse]
-	spoolSource         *connect.Client[v1.SpoolSourceRequest, v1.SpoolSourceResponse]
-	readTransfer        *connect.Client[v1.ReadTransferRequest, v1.ReadTransferResponse]
-	linkContent         *connect.Client[v1.LinkContentRequest, v1.LinkContentResponse]
-	inspectSource       *connect.Client[v1.InspectSourceRequest, v1.InspectSourceResponse]
-	findResult          *connect.Client[v1.FindResultRequest, v1.FindResultResponse]
-	explainTransfer     *connect.Client[v1.ExplainTransferRequest, v1.ExplainTransferResponse]
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s TransferServiceWatchTransfersClientStream) Close() error {
+	return s.stream.Close()
 }
 
-// CreateTransfer calls godwit.v1.TransferService.CreateTransfer.
-func (c *transferServiceClient) CreateTransfer(ctx context.Context, req *connect.Request[v1.CreateTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.createTransfer.CallUnary(ctx, req)
+// TransferServiceSpoolSourceClientStream is the client stream for the TransferService's SpoolSource
+// RPC.
+type TransferServiceSpoolSourceClientStream struct {
+	stream connect.ClientStream
 }
 
-// CreateTransfers calls godwit.v1.TransferService.CreateTransfers.
-func (c *transferServiceClient) CreateTransfers(ctx context.Context, req *connect.Request[v1.CreateTransfersRequest]) (*connect.Response[v1.CreateTransfersResponse], error) {
-	return c.createTransfers.CallUnary(ctx, req)
+// SendHeaders opens the stream and flushes the request headers without a message. The first Send or
+// Receive does this implicitly.
+func (s TransferServiceSpoolSourceClientStream) SendHeaders() error {
+	return s.stream.SendHeaders()
 }
 
-// GetTransfer calls godwit.v1.TransferService.GetTransfer.
-func (c *transferServiceClient) GetTransfer(ctx context.Context, req *connect.Request[v1.GetTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.getTransfer.CallUnary(ctx, req)
+// Send sends a request message to the server.
+func (s TransferServiceSpoolSourceClientStream) Send(req *v1.SpoolSourceRequest) error {
+	return s.stream.Send(req)
 }
 
-// ListTransfers calls godwit.v1.TransferService.ListTransfers.
-func (c *transferServiceClient) ListTransfers(ctx context.Context, req *connect.Request[v1.ListTransfersRequest]) (*connect.Response[v1.ListTransfersResponse], error) {
-	return c.listTransfers.CallUnary(ctx, req)
+// CloseAndReceive closes the request side of the stream and returns the single response message. It
+// closes the stream before returning.
+func (s TransferServiceSpoolSourceClientStream) CloseAndReceive() (res *v1.SpoolSourceResponse, err error) {
+	defer func() {
+		if closeErr := s.stream.Close(); closeErr != nil && !errors.Is(err, closeErr) {
+			res, err = nil, errors.Join(err, closeErr)
+		}
+	}()
+	if err := s.stream.CloseSend(); err != nil {
+		return nil, err
+	}
+	var msg v1.SpoolSourceResponse
+	if err := s.stream.Receive(&msg); err != nil {
+		return nil, err
+	}
+	return &msg, nil
 }
 
-// GetSummary calls godwit.v1.TransferService.GetSummary.
-func (c *transferServiceClient) GetSummary(ctx context.Context, req *connect.Request[v1.GetSummaryRequest]) (*connect.Response[v1.Summary], error) {
-	return c.getSummary.CallUnary(ctx, req)
+// TransferServiceReadTransferClientStream is the client stream for the TransferService's
+// ReadTransfer RPC.
+type TransferServiceReadTransferClientStream struct {
+	stream connect.ClientStream
 }
 
-// UpdateTransfer calls godwit.v1.TransferService.UpdateTransfer.
-func (c *transferServiceClient) UpdateTransfer(ctx context.Context, req *connect.Request[v1.UpdateTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.updateTransfer.CallUnary(ctx, req)
+// Receive returns the next response message from the server.
+func (s TransferServiceReadTransferClientStream) Receive() (*v1.ReadTransferResponse, error) {
+	var res v1.ReadTransferResponse
+	if err := s.stream.Receive(&res); err != nil {
+		return nil, err
+	}
+	return &res, nil
 }
 
-// StartTransfer calls godwit.v1.TransferService.StartTransfer.
-func (c *transferServiceClient) StartTransfer(ctx context.Context, req *connect.Request[v1.StartTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.startTransfer.CallUnary(ctx, req)
-}
-
-// PauseTransfer calls godwit.v1.TransferService.PauseTransfer.
-func (c *transferServiceClient) PauseTransfer(ctx context.Context, req *connect.Request[v1.PauseTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.pauseTransfer.CallUnary(ctx, req)
-}
-
-// ResumeTransfer calls godwit.v1.TransferService.ResumeTransfer.
-func (c *transferServiceClient) ResumeTransfer(ctx context.Context, req *connect.Request[v1.ResumeTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.resumeTransfer.CallUnary(ctx, req)
-}
-
-// CancelTransfer calls godwit.v1.TransferService.CancelTransfer.
-func (c *transferServiceClient) CancelTransfer(ctx context.Context, req *connect.Request[v1.CancelTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.cancelTransfer.CallUnary(ctx, req)
-}
-
-// RetryTransfer calls godwit.v1.TransferService.RetryTransfer.
-func (c *transferServiceClient) RetryTransfer(ctx context.Context, req *connect.Request[v1.RetryTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.retryTransfer.CallUnary(ctx, req)
-}
-
-// AcknowledgeTransfer calls godwit.v1.TransferService.AcknowledgeTransfer.
-func (c *transferServiceClient) AcknowledgeTransfer(ctx context.Context, req *connect.Request[v1.AcknowledgeTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return c.acknowledgeTransfer.CallUnary(ctx, req)
-}
-
-// BulkTransfers calls godwit.v1.TransferService.BulkTransfers.
-func (c *transferServiceClient) BulkTransfers(ctx context.Context, req *connect.Request[v1.BulkTransfersRequest]) (*connect.Response[v1.BulkTransfersResponse], error) {
-	return c.bulkTransfers.CallUnary(ctx, req)
-}
-
-// DeleteTransfer calls godwit.v1.TransferService.DeleteTransfer.
-func (c *transferServiceClient) DeleteTransfer(ctx context.Context, req *connect.Request[v1.DeleteTransferRequest]) (*connect.Response[v1.DeleteTransferResponse], error) {
-	return c.deleteTransfer.CallUnary(ctx, req)
-}
-
-// WatchTransfers calls godwit.v1.TransferService.WatchTransfers.
-func (c *transferServiceClient) WatchTransfers(ctx context.Context, req *connect.Request[v1.WatchTransfersRequest]) (*connect.ServerStreamForClient[v1.WatchTransfersResponse], error) {
-	return c.watchTransfers.CallServerStream(ctx, req)
-}
-
-// SpoolSource calls godwit.v1.TransferService.SpoolSource.
-func (c *transferServiceClient) SpoolSource(ctx context.Context) *connect.ClientStreamForClient[v1.SpoolSourceRequest, v1.SpoolSourceResponse] {
-	return c.spoolSource.CallClientStream(ctx)
-}
-
-// ReadTransfer calls godwit.v1.TransferService.ReadTransfer.
-func (c *transferServiceClient) ReadTransfer(ctx context.Context, req *connect.Request[v1.ReadTransferRequest]) (*connect.ServerStreamForClient[v1.ReadTransferResponse], error) {
-	return c.readTransfer.CallServerStream(ctx, req)
-}
-
-// LinkContent calls godwit.v1.TransferService.LinkContent.
-func (c *transferServiceClient) LinkContent(ctx context.Context, req *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error) {
-	return c.linkContent.CallUnary(ctx, req)
-}
-
-// InspectSource calls godwit.v1.TransferService.InspectSource.
-func (c *transferServiceClient) InspectSource(ctx context.Context, req *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error) {
-	return c.inspectSource.CallUnary(ctx, req)
-}
-
-// FindResult calls godwit.v1.TransferService.FindResult.
-func (c *transferServiceClient) FindResult(ctx context.Context, req *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error) {
-	return c.findResult.CallUnary(ctx, req)
-}
-
-// ExplainTransfer calls godwit.v1.TransferService.ExplainTransfer.
-func (c *transferServiceClient) ExplainTransfer(ctx context.Context, req *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error) {
-	return c.explainTransfer.CallUnary(ctx, req)
+// Close releases the stream's resources. It is idempotent and is typically deferred to clean up a
+// stream abandoned before io.EOF.
+func (s TransferServiceReadTransferClientStream) Close() error {
+	return s.stream.Close()
 }
 
 // TransferServiceHandler is an implementation of the godwit.v1.TransferService service.
@@ -433,323 +386,626 @@ type TransferServiceHandler interface {
 	// a different spec fails with id.conflict. If that transfer had completed before the call and its
 	// result is gone or has changed, the call also fails with id.conflict. After the retention period, it
 	// returns a completed transfer if the result still exists.
-	CreateTransfer(context.Context, *connect.Request[v1.CreateTransferRequest]) (*connect.Response[v1.Transfer], error)
+	CreateTransfer(context.Context, *v1.CreateTransferRequest) (*v1.Transfer, error)
 	// Creates many transfers, each independently of the others. It is much faster than calling
 	// CreateTransfer for each.
-	CreateTransfers(context.Context, *connect.Request[v1.CreateTransfersRequest]) (*connect.Response[v1.CreateTransfersResponse], error)
-	GetTransfer(context.Context, *connect.Request[v1.GetTransferRequest]) (*connect.Response[v1.Transfer], error)
-	ListTransfers(context.Context, *connect.Request[v1.ListTransfersRequest]) (*connect.Response[v1.ListTransfersResponse], error)
+	CreateTransfers(context.Context, *v1.CreateTransfersRequest) (*v1.CreateTransfersResponse, error)
+	GetTransfer(context.Context, *v1.GetTransferRequest) (*v1.Transfer, error)
+	ListTransfers(context.Context, *v1.ListTransfersRequest) (*v1.ListTransfersResponse, error)
 	// Returns counts and rates. The cost does not depend on the number of transfers.
-	GetSummary(context.Context, *connect.Request[v1.GetSummaryRequest]) (*connect.Response[v1.Summary], error)
+	GetSummary(context.Context, *v1.GetSummaryRequest) (*v1.Summary, error)
 	// Changes source, headers, network, priority, cost policy, rate limit or start time. Absent
 	// fields stay unchanged.
-	UpdateTransfer(context.Context, *connect.Request[v1.UpdateTransferRequest]) (*connect.Response[v1.Transfer], error)
-	StartTransfer(context.Context, *connect.Request[v1.StartTransferRequest]) (*connect.Response[v1.Transfer], error)
-	PauseTransfer(context.Context, *connect.Request[v1.PauseTransferRequest]) (*connect.Response[v1.Transfer], error)
-	ResumeTransfer(context.Context, *connect.Request[v1.ResumeTransferRequest]) (*connect.Response[v1.Transfer], error)
-	CancelTransfer(context.Context, *connect.Request[v1.CancelTransferRequest]) (*connect.Response[v1.Transfer], error)
+	UpdateTransfer(context.Context, *v1.UpdateTransferRequest) (*v1.Transfer, error)
+	StartTransfer(context.Context, *v1.StartTransferRequest) (*v1.Transfer, error)
+	PauseTransfer(context.Context, *v1.PauseTransferRequest) (*v1.Transfer, error)
+	ResumeTransfer(context.Context, *v1.ResumeTransferRequest) (*v1.Transfer, error)
+	CancelTransfer(context.Context, *v1.CancelTransferRequest) (*v1.Transfer, error)
 	// Runs a failed transfer again, keeping its bytes.
-	RetryTransfer(context.Context, *connect.Request[v1.RetryTransferRequest]) (*connect.Response[v1.Transfer], error)
+	RetryTransfer(context.Context, *v1.RetryTransferRequest) (*v1.Transfer, error)
 	// Records that the caller has seen the end of a transfer. Fails with state.conflict if the
 	// transfer has not ended.
-	AcknowledgeTransfer(context.Context, *connect.Request[v1.AcknowledgeTransferRequest]) (*connect.Response[v1.Transfer], error)
+	AcknowledgeTransfer(context.Context, *v1.AcknowledgeTransferRequest) (*v1.Transfer, error)
 	// Applies one action to many transfers, and responds when it is done. The work stops if the
 	// caller disconnects; repeating the call processes the remaining transfers.
-	BulkTransfers(context.Context, *connect.Request[v1.BulkTransfersRequest]) (*connect.Response[v1.BulkTransfersResponse], error)
+	BulkTransfers(context.Context, *v1.BulkTransfersRequest) (*v1.BulkTransfersResponse, error)
 	// Removes an ended transfer, and the partial data of a failed transfer. It never removes the
 	// result.
-	DeleteTransfer(context.Context, *connect.Request[v1.DeleteTransferRequest]) (*connect.Response[v1.DeleteTransferResponse], error)
+	DeleteTransfer(context.Context, *v1.DeleteTransferRequest) (*v1.DeleteTransferResponse, error)
 	// Streams the current state of each transfer, and a new state after each change. Ends when all
 	// named transfers are terminal. A slow reader receives fewer states, but never stale states. A
 	// watch of 64 or more transfers may not see those that run for less than a second as RUNNING.
-	WatchTransfers(context.Context, *connect.Request[v1.WatchTransfersRequest], *connect.ServerStream[v1.WatchTransfersResponse]) error
+	WatchTransfers(context.Context, *v1.WatchTransfersRequest, TransferServiceWatchTransfersServerStream) error
 	// Receives the content for a later upload, and keeps it until the transfer that names it is
 	// deleted.
-	SpoolSource(context.Context, *connect.ClientStream[v1.SpoolSourceRequest]) (*connect.Response[v1.SpoolSourceResponse], error)
+	SpoolSource(context.Context, TransferServiceSpoolSourceServerStream) (*v1.SpoolSourceResponse, error)
 	// Streams the result from an offset. For an upload, the result is the body of the server's
 	// response.
-	ReadTransfer(context.Context, *connect.Request[v1.ReadTransferRequest], *connect.ServerStream[v1.ReadTransferResponse]) error
+	ReadTransfer(context.Context, *v1.ReadTransferRequest, TransferServiceReadTransferServerStream) error
 	// Returns a signed URL at which the content of a download can be read without a token.
-	LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error)
+	LinkContent(context.Context, *v1.LinkContentRequest) (*v1.LinkContentResponse, error)
 	// Describes the source of a download without creating a transfer.
-	InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error)
+	InspectSource(context.Context, *v1.InspectSourceRequest) (*v1.InspectSourceResponse, error)
 	// Reports whether the destination of a transfer already holds the current content of the source,
 	// so that nothing needs to be copied. It may read both.
-	FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error)
+	FindResult(context.Context, *v1.FindResultRequest) (*v1.FindResultResponse, error)
 	// Explains why a transfer is not running, or what limits it.
-	ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error)
+	ExplainTransfer(context.Context, *v1.ExplainTransferRequest) (*v1.ExplainTransferResponse, error)
 }
 
-// NewTransferServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewTransferServiceHandler(svc TransferServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	transferServiceMethods := v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods()
-	transferServiceCreateTransferHandler := connect.NewUnaryHandler(
-		TransferServiceCreateTransferProcedure,
-		svc.CreateTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("CreateTransfer")),
-		connect.WithHandlerOptions(opts...),
+// RegisterTransferServiceHandler registers svc as the godwit.v1.TransferService implementation on
+// server.
+func RegisterTransferServiceHandler(server *connect.Server, svc TransferServiceHandler) {
+	adapter := transferServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: transferServiceCreateTransferSpec(), Handler: adapter.createTransfer},
+		connect.Method{Spec: transferServiceCreateTransfersSpec(), Handler: adapter.createTransfers},
+		connect.Method{Spec: transferServiceGetTransferSpec(), Handler: adapter.getTransfer},
+		connect.Method{Spec: transferServiceListTransfersSpec(), Handler: adapter.listTransfers},
+		connect.Method{Spec: transferServiceGetSummarySpec(), Handler: adapter.getSummary},
+		connect.Method{Spec: transferServiceUpdateTransferSpec(), Handler: adapter.updateTransfer},
+		connect.Method{Spec: transferServiceStartTransferSpec(), Handler: adapter.startTransfer},
+		connect.Method{Spec: transferServicePauseTransferSpec(), Handler: adapter.pauseTransfer},
+		connect.Method{Spec: transferServiceResumeTransferSpec(), Handler: adapter.resumeTransfer},
+		connect.Method{Spec: transferServiceCancelTransferSpec(), Handler: adapter.cancelTransfer},
+		connect.Method{Spec: transferServiceRetryTransferSpec(), Handler: adapter.retryTransfer},
+		connect.Method{Spec: transferServiceAcknowledgeTransferSpec(), Handler: adapter.acknowledgeTransfer},
+		connect.Method{Spec: transferServiceBulkTransfersSpec(), Handler: adapter.bulkTransfers},
+		connect.Method{Spec: transferServiceDeleteTransferSpec(), Handler: adapter.deleteTransfer},
+		connect.Method{Spec: transferServiceWatchTransfersSpec(), Handler: adapter.watchTransfers},
+		connect.Method{Spec: transferServiceSpoolSourceSpec(), Handler: adapter.spoolSource},
+		connect.Method{Spec: transferServiceReadTransferSpec(), Handler: adapter.readTransfer},
+		connect.Method{Spec: transferServiceLinkContentSpec(), Handler: adapter.linkContent},
+		connect.Method{Spec: transferServiceInspectSourceSpec(), Handler: adapter.inspectSource},
+		connect.Method{Spec: transferServiceFindResultSpec(), Handler: adapter.findResult},
+		connect.Method{Spec: transferServiceExplainTransferSpec(), Handler: adapter.explainTransfer},
 	)
-	transferServiceCreateTransfersHandler := connect.NewUnaryHandler(
-		TransferServiceCreateTransfersProcedure,
-		svc.CreateTransfers,
-		connect.WithSchema(transferServiceMethods.ByName("CreateTransfers")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceGetTransferHandler := connect.NewUnaryHandler(
-		TransferServiceGetTransferProcedure,
-		svc.GetTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("GetTransfer")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceListTransfersHandler := connect.NewUnaryHandler(
-		TransferServiceListTransfersProcedure,
-		svc.ListTransfers,
-		connect.WithSchema(transferServiceMethods.ByName("ListTransfers")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceGetSummaryHandler := connect.NewUnaryHandler(
-		TransferServiceGetSummaryProcedure,
-		svc.GetSummary,
-		connect.WithSchema(transferServiceMethods.ByName("GetSummary")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceUpdateTransferHandler := connect.NewUnaryHandler(
-		TransferServiceUpdateTransferProcedure,
-		svc.UpdateTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("UpdateTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceStartTransferHandler := connect.NewUnaryHandler(
-		TransferServiceStartTransferProcedure,
-		svc.StartTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("StartTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServicePauseTransferHandler := connect.NewUnaryHandler(
-		TransferServicePauseTransferProcedure,
-		svc.PauseTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("PauseTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceResumeTransferHandler := connect.NewUnaryHandler(
-		TransferServiceResumeTransferProcedure,
-		svc.ResumeTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("ResumeTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceCancelTransferHandler := connect.NewUnaryHandler(
-		TransferServiceCancelTransferProcedure,
-		svc.CancelTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("CancelTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceRetryTransferHandler := connect.NewUnaryHandler(
-		TransferServiceRetryTransferProcedure,
-		svc.RetryTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("RetryTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceAcknowledgeTransferHandler := connect.NewUnaryHandler(
-		TransferServiceAcknowledgeTransferProcedure,
-		svc.AcknowledgeTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("AcknowledgeTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceBulkTransfersHandler := connect.NewUnaryHandler(
-		TransferServiceBulkTransfersProcedure,
-		svc.BulkTransfers,
-		connect.WithSchema(transferServiceMethods.ByName("BulkTransfers")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceDeleteTransferHandler := connect.NewUnaryHandler(
-		TransferServiceDeleteTransferProcedure,
-		svc.DeleteTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("DeleteTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceWatchTransfersHandler := connect.NewServerStreamHandler(
-		TransferServiceWatchTransfersProcedure,
-		svc.WatchTransfers,
-		connect.WithSchema(transferServiceMethods.ByName("WatchTransfers")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceSpoolSourceHandler := connect.NewClientStreamHandler(
-		TransferServiceSpoolSourceProcedure,
-		svc.SpoolSource,
-		connect.WithSchema(transferServiceMethods.ByName("SpoolSource")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceReadTransferHandler := connect.NewServerStreamHandler(
-		TransferServiceReadTransferProcedure,
-		svc.ReadTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("ReadTransfer")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceLinkContentHandler := connect.NewUnaryHandler(
-		TransferServiceLinkContentProcedure,
-		svc.LinkContent,
-		connect.WithSchema(transferServiceMethods.ByName("LinkContent")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceInspectSourceHandler := connect.NewUnaryHandler(
-		TransferServiceInspectSourceProcedure,
-		svc.InspectSource,
-		connect.WithSchema(transferServiceMethods.ByName("InspectSource")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceFindResultHandler := connect.NewUnaryHandler(
-		TransferServiceFindResultProcedure,
-		svc.FindResult,
-		connect.WithSchema(transferServiceMethods.ByName("FindResult")),
-		connect.WithHandlerOptions(opts...),
-	)
-	transferServiceExplainTransferHandler := connect.NewUnaryHandler(
-		TransferServiceExplainTransferProcedure,
-		svc.ExplainTransfer,
-		connect.WithSchema(transferServiceMethods.ByName("ExplainTransfer")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.TransferService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case TransferServiceCreateTransferProcedure:
-			transferServiceCreateTransferHandler.ServeHTTP(w, r)
-		case TransferServiceCreateTransfersProcedure:
-			transferServiceCreateTransfersHandler.ServeHTTP(w, r)
-		case TransferServiceGetTransferProcedure:
-			transferServiceGetTransferHandler.ServeHTTP(w, r)
-		case TransferServiceListTransfersProcedure:
-			transferServiceListTransfersHandler.ServeHTTP(w, r)
-		case TransferServiceGetSummaryProcedure:
-			transferServiceGetSummaryHandler.ServeHTTP(w, r)
-		case TransferServiceUpdateTransferProcedure:
-			transferServiceUpdateTransferHandler.ServeHTTP(w, r)
-		case TransferServiceStartTransferProcedure:
-			transferServiceStartTransferHandler.ServeHTTP(w, r)
-		case TransferServicePauseTransferProcedure:
-			transferServicePauseTransferHandler.ServeHTTP(w, r)
-		case TransferServiceResumeTransferProcedure:
-			transferServiceResumeTransferHandler.ServeHTTP(w, r)
-		case TransferServiceCancelTransferProcedure:
-			transferServiceCancelTransferHandler.ServeHTTP(w, r)
-		case TransferServiceRetryTransferProcedure:
-			transferServiceRetryTransferHandler.ServeHTTP(w, r)
-		case TransferServiceAcknowledgeTransferProcedure:
-			transferServiceAcknowledgeTransferHandler.ServeHTTP(w, r)
-		case TransferServiceBulkTransfersProcedure:
-			transferServiceBulkTransfersHandler.ServeHTTP(w, r)
-		case TransferServiceDeleteTransferProcedure:
-			transferServiceDeleteTransferHandler.ServeHTTP(w, r)
-		case TransferServiceWatchTransfersProcedure:
-			transferServiceWatchTransfersHandler.ServeHTTP(w, r)
-		case TransferServiceSpoolSourceProcedure:
-			transferServiceSpoolSourceHandler.ServeHTTP(w, r)
-		case TransferServiceReadTransferProcedure:
-			transferServiceReadTransferHandler.ServeHTTP(w, r)
-		case TransferServiceLinkContentProcedure:
-			transferServiceLinkContentHandler.ServeHTTP(w, r)
-		case TransferServiceInspectSourceProcedure:
-			transferServiceInspectSourceHandler.ServeHTTP(w, r)
-		case TransferServiceFindResultProcedure:
-			transferServiceFindResultHandler.ServeHTTP(w, r)
-		case TransferServiceExplainTransferProcedure:
-			transferServiceExplainTransferHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
+}
+
+// TransferServiceWatchTransfersServerStream is the server stream for the TransferService's
+// WatchTransfers RPC.
+type TransferServiceWatchTransfersServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s TransferServiceWatchTransfersServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s TransferServiceWatchTransfersServerStream) Send(res *v1.WatchTransfersResponse) error {
+	return s.stream.Send(res)
+}
+
+// TransferServiceSpoolSourceServerStream is the server stream for the TransferService's SpoolSource
+// RPC.
+type TransferServiceSpoolSourceServerStream struct {
+	stream connect.ServerStream
+}
+
+// Receive returns the next request message from the client.
+func (s TransferServiceSpoolSourceServerStream) Receive() (*v1.SpoolSourceRequest, error) {
+	var req v1.SpoolSourceRequest
+	if err := s.stream.Receive(&req); err != nil {
+		return nil, err
+	}
+	return &req, nil
+}
+
+// TransferServiceReadTransferServerStream is the server stream for the TransferService's
+// ReadTransfer RPC.
+type TransferServiceReadTransferServerStream struct {
+	stream connect.ServerStream
+}
+
+// SendHeaders flushes the response headers without a message. The first Send does this implicitly.
+func (s TransferServiceReadTransferServerStream) SendHeaders() error {
+	return s.stream.SendHeaders()
+}
+
+// Send sends a response message to the client.
+func (s TransferServiceReadTransferServerStream) Send(res *v1.ReadTransferResponse) error {
+	return s.stream.Send(res)
 }
 
 // UnimplementedTransferServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedTransferServiceHandler struct{}
 
-func (UnimplementedTransferServiceHandler) CreateTransfer(context.Context, *connect.Request[v1.CreateTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.CreateTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) CreateTransfer(context.Context, *v1.CreateTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.CreateTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) CreateTransfers(context.Context, *connect.Request[v1.CreateTransfersRequest]) (*connect.Response[v1.CreateTransfersResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.CreateTransfers is not implemented"))
+func (UnimplementedTransferServiceHandler) CreateTransfers(context.Context, *v1.CreateTransfersRequest) (*v1.CreateTransfersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.CreateTransfers is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) GetTransfer(context.Context, *connect.Request[v1.GetTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.GetTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) GetTransfer(context.Context, *v1.GetTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.GetTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) ListTransfers(context.Context, *connect.Request[v1.ListTransfersRequest]) (*connect.Response[v1.ListTransfersResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.ListTransfers is not implemented"))
+func (UnimplementedTransferServiceHandler) ListTransfers(context.Context, *v1.ListTransfersRequest) (*v1.ListTransfersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.ListTransfers is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) GetSummary(context.Context, *connect.Request[v1.GetSummaryRequest]) (*connect.Response[v1.Summary], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.GetSummary is not implemented"))
+func (UnimplementedTransferServiceHandler) GetSummary(context.Context, *v1.GetSummaryRequest) (*v1.Summary, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.GetSummary is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) UpdateTransfer(context.Context, *connect.Request[v1.UpdateTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.UpdateTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) UpdateTransfer(context.Context, *v1.UpdateTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.UpdateTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) StartTransfer(context.Context, *connect.Request[v1.StartTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.StartTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) StartTransfer(context.Context, *v1.StartTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.StartTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) PauseTransfer(context.Context, *connect.Request[v1.PauseTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.PauseTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) PauseTransfer(context.Context, *v1.PauseTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.PauseTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) ResumeTransfer(context.Context, *connect.Request[v1.ResumeTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.ResumeTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) ResumeTransfer(context.Context, *v1.ResumeTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.ResumeTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) CancelTransfer(context.Context, *connect.Request[v1.CancelTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.CancelTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) CancelTransfer(context.Context, *v1.CancelTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.CancelTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) RetryTransfer(context.Context, *connect.Request[v1.RetryTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.RetryTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) RetryTransfer(context.Context, *v1.RetryTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.RetryTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) AcknowledgeTransfer(context.Context, *connect.Request[v1.AcknowledgeTransferRequest]) (*connect.Response[v1.Transfer], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.AcknowledgeTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) AcknowledgeTransfer(context.Context, *v1.AcknowledgeTransferRequest) (*v1.Transfer, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.AcknowledgeTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) BulkTransfers(context.Context, *connect.Request[v1.BulkTransfersRequest]) (*connect.Response[v1.BulkTransfersResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.BulkTransfers is not implemented"))
+func (UnimplementedTransferServiceHandler) BulkTransfers(context.Context, *v1.BulkTransfersRequest) (*v1.BulkTransfersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.BulkTransfers is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) DeleteTransfer(context.Context, *connect.Request[v1.DeleteTransferRequest]) (*connect.Response[v1.DeleteTransferResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.DeleteTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) DeleteTransfer(context.Context, *v1.DeleteTransferRequest) (*v1.DeleteTransferResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.DeleteTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) WatchTransfers(context.Context, *connect.Request[v1.WatchTransfersRequest], *connect.ServerStream[v1.WatchTransfersResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.WatchTransfers is not implemented"))
+func (UnimplementedTransferServiceHandler) WatchTransfers(context.Context, *v1.WatchTransfersRequest, TransferServiceWatchTransfersServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.WatchTransfers is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) SpoolSource(context.Context, *connect.ClientStream[v1.SpoolSourceRequest]) (*connect.Response[v1.SpoolSourceResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.SpoolSource is not implemented"))
+func (UnimplementedTransferServiceHandler) SpoolSource(context.Context, TransferServiceSpoolSourceServerStream) (*v1.SpoolSourceResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.SpoolSource is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) ReadTransfer(context.Context, *connect.Request[v1.ReadTransferRequest], *connect.ServerStream[v1.ReadTransferResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.ReadTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) ReadTransfer(context.Context, *v1.ReadTransferRequest, TransferServiceReadTransferServerStream) error {
+	return connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.ReadTransfer is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.LinkContent is not implemented"))
+func (UnimplementedTransferServiceHandler) LinkContent(context.Context, *v1.LinkContentRequest) (*v1.LinkContentResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.LinkContent is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.InspectSource is not implemented"))
+func (UnimplementedTransferServiceHandler) InspectSource(context.Context, *v1.InspectSourceRequest) (*v1.InspectSourceResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.InspectSource is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.FindResult is not implemented"))
+func (UnimplementedTransferServiceHandler) FindResult(context.Context, *v1.FindResultRequest) (*v1.FindResultResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.FindResult is not implemented")
 }
 
-func (UnimplementedTransferServiceHandler) ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.ExplainTransfer is not implemented"))
+func (UnimplementedTransferServiceHandler) ExplainTransfer(context.Context, *v1.ExplainTransferRequest) (*v1.ExplainTransferResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.ExplainTransfer is not implemented")
+}
+
+type transferServiceClient struct {
+	client *connect.Client
+}
+
+func (c *transferServiceClient) CreateTransfer(ctx context.Context, req *v1.CreateTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServiceCreateTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) CreateTransfers(ctx context.Context, req *v1.CreateTransfersRequest) (*v1.CreateTransfersResponse, error) {
+	var res v1.CreateTransfersResponse
+	if err := c.client.CallUnary(ctx, transferServiceCreateTransfersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) GetTransfer(ctx context.Context, req *v1.GetTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServiceGetTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) ListTransfers(ctx context.Context, req *v1.ListTransfersRequest) (*v1.ListTransfersResponse, error) {
+	var res v1.ListTransfersResponse
+	if err := c.client.CallUnary(ctx, transferServiceListTransfersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) GetSummary(ctx context.Context, req *v1.GetSummaryRequest) (*v1.Summary, error) {
+	var res v1.Summary
+	if err := c.client.CallUnary(ctx, transferServiceGetSummarySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) UpdateTransfer(ctx context.Context, req *v1.UpdateTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServiceUpdateTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) StartTransfer(ctx context.Context, req *v1.StartTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServiceStartTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) PauseTransfer(ctx context.Context, req *v1.PauseTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServicePauseTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) ResumeTransfer(ctx context.Context, req *v1.ResumeTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServiceResumeTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) CancelTransfer(ctx context.Context, req *v1.CancelTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServiceCancelTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) RetryTransfer(ctx context.Context, req *v1.RetryTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServiceRetryTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) AcknowledgeTransfer(ctx context.Context, req *v1.AcknowledgeTransferRequest) (*v1.Transfer, error) {
+	var res v1.Transfer
+	if err := c.client.CallUnary(ctx, transferServiceAcknowledgeTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) BulkTransfers(ctx context.Context, req *v1.BulkTransfersRequest) (*v1.BulkTransfersResponse, error) {
+	var res v1.BulkTransfersResponse
+	if err := c.client.CallUnary(ctx, transferServiceBulkTransfersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) DeleteTransfer(ctx context.Context, req *v1.DeleteTransferRequest) (*v1.DeleteTransferResponse, error) {
+	var res v1.DeleteTransferResponse
+	if err := c.client.CallUnary(ctx, transferServiceDeleteTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) WatchTransfers(ctx context.Context, req *v1.WatchTransfersRequest) (TransferServiceWatchTransfersClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, transferServiceWatchTransfersSpec(), req)
+	if err != nil {
+		return TransferServiceWatchTransfersClientStream{}, err
+	}
+	return TransferServiceWatchTransfersClientStream{stream: stream}, nil
+}
+
+func (c *transferServiceClient) SpoolSource(ctx context.Context) (TransferServiceSpoolSourceClientStream, error) {
+	stream, err := c.client.CallClientStream(ctx, transferServiceSpoolSourceSpec())
+	if err != nil {
+		return TransferServiceSpoolSourceClientStream{}, err
+	}
+	return TransferServiceSpoolSourceClientStream{stream: stream}, nil
+}
+
+func (c *transferServiceClient) ReadTransfer(ctx context.Context, req *v1.ReadTransferRequest) (TransferServiceReadTransferClientStream, error) {
+	stream, err := c.client.CallServerStream(ctx, transferServiceReadTransferSpec(), req)
+	if err != nil {
+		return TransferServiceReadTransferClientStream{}, err
+	}
+	return TransferServiceReadTransferClientStream{stream: stream}, nil
+}
+
+func (c *transferServiceClient) LinkContent(ctx context.Context, req *v1.LinkContentRequest) (*v1.LinkContentResponse, error) {
+	var res v1.LinkContentResponse
+	if err := c.client.CallUnary(ctx, transferServiceLinkContentSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) InspectSource(ctx context.Context, req *v1.InspectSourceRequest) (*v1.InspectSourceResponse, error) {
+	var res v1.InspectSourceResponse
+	if err := c.client.CallUnary(ctx, transferServiceInspectSourceSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) FindResult(ctx context.Context, req *v1.FindResultRequest) (*v1.FindResultResponse, error) {
+	var res v1.FindResultResponse
+	if err := c.client.CallUnary(ctx, transferServiceFindResultSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) ExplainTransfer(ctx context.Context, req *v1.ExplainTransferRequest) (*v1.ExplainTransferResponse, error) {
+	var res v1.ExplainTransferResponse
+	if err := c.client.CallUnary(ctx, transferServiceExplainTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type transferServiceHandler struct{ svc TransferServiceHandler }
+
+func (h transferServiceHandler) createTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) createTransfers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateTransfersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateTransfers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) getTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) listTransfers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListTransfersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListTransfers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) getSummary(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetSummaryRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetSummary(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) updateTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UpdateTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UpdateTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) startTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.StartTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.StartTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) pauseTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PauseTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PauseTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) resumeTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ResumeTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ResumeTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) cancelTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CancelTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CancelTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) retryTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RetryTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RetryTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) acknowledgeTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AcknowledgeTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AcknowledgeTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) bulkTransfers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.BulkTransfersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.BulkTransfers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) deleteTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) watchTransfers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.WatchTransfersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.WatchTransfers(ctx, &req, TransferServiceWatchTransfersServerStream{stream: stream})
+}
+
+func (h transferServiceHandler) spoolSource(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	res, err := h.svc.SpoolSource(ctx, TransferServiceSpoolSourceServerStream{stream: stream})
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) readTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReadTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	return h.svc.ReadTransfer(ctx, &req, TransferServiceReadTransferServerStream{stream: stream})
+}
+
+func (h transferServiceHandler) linkContent(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.LinkContentRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.LinkContent(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) inspectSource(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.InspectSourceRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.InspectSource(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) findResult(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.FindResultRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.FindResult(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) explainTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ExplainTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ExplainTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }

@@ -6,231 +6,246 @@
 package godwitv1connect
 
 import (
-	connect "connectrpc.com/connect"
+	connect "connectrpc.com/connect/v2"
 	context "context"
-	errors "errors"
 	v1 "godwit/protos/godwit/v1"
-	http "net/http"
-	strings "strings"
+	sync "sync"
 )
-
-// This is a compile-time assertion to ensure that this generated file and the connect package are
-// compatible. If you get a compiler error that this constant is not defined, this code was
-// generated with a version of connect newer than the one compiled into your binary. You can fix the
-// problem by either regenerating this code with an older version of connect or updating the connect
-// version compiled into your binary.
-const _ = connect.IsAtLeastVersion1_13_0
 
 const (
 	// WarmServiceName is the fully-qualified name of the WarmService service.
 	WarmServiceName = "godwit.v1.WarmService"
 )
 
-// These constants are the fully-qualified names of the RPCs defined in this package. They're
-// exposed at runtime as Spec.Procedure and as the final two segments of the HTTP route.
+// These constants are the procedure names of the RPCs defined in this package. They're exposed at
+// runtime as Spec.Procedure and as the final two segments of the HTTP route.
 //
 // Note that these are different from the fully-qualified method names used by
 // google.golang.org/protobuf/reflect/protoreflect. To convert from these constants to
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
-	// WarmServiceCreateWarmSetProcedure is the fully-qualified name of the WarmService's CreateWarmSet
-	// RPC.
+	// WarmServiceCreateWarmSetProcedure is the procedure name of the WarmService's CreateWarmSet RPC.
 	WarmServiceCreateWarmSetProcedure = "/godwit.v1.WarmService/CreateWarmSet"
-	// WarmServiceGetWarmSetProcedure is the fully-qualified name of the WarmService's GetWarmSet RPC.
+	// WarmServiceGetWarmSetProcedure is the procedure name of the WarmService's GetWarmSet RPC.
 	WarmServiceGetWarmSetProcedure = "/godwit.v1.WarmService/GetWarmSet"
-	// WarmServiceListWarmSetsProcedure is the fully-qualified name of the WarmService's ListWarmSets
-	// RPC.
+	// WarmServiceListWarmSetsProcedure is the procedure name of the WarmService's ListWarmSets RPC.
 	WarmServiceListWarmSetsProcedure = "/godwit.v1.WarmService/ListWarmSets"
-	// WarmServiceRunWarmSetProcedure is the fully-qualified name of the WarmService's RunWarmSet RPC.
+	// WarmServiceRunWarmSetProcedure is the procedure name of the WarmService's RunWarmSet RPC.
 	WarmServiceRunWarmSetProcedure = "/godwit.v1.WarmService/RunWarmSet"
-	// WarmServiceDeleteWarmSetProcedure is the fully-qualified name of the WarmService's DeleteWarmSet
-	// RPC.
+	// WarmServiceDeleteWarmSetProcedure is the procedure name of the WarmService's DeleteWarmSet RPC.
 	WarmServiceDeleteWarmSetProcedure = "/godwit.v1.WarmService/DeleteWarmSet"
+)
+
+var (
+	warmServiceCreateWarmSetSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_warm_proto.Services().ByName("WarmService").Methods().ByName("CreateWarmSet"),
+			Procedure:  WarmServiceCreateWarmSetProcedure,
+		}
+	})
+	warmServiceGetWarmSetSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_warm_proto.Services().ByName("WarmService").Methods().ByName("GetWarmSet"),
+			Procedure:        WarmServiceGetWarmSetProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	warmServiceListWarmSetsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_godwit_v1_warm_proto.Services().ByName("WarmService").Methods().ByName("ListWarmSets"),
+			Procedure:        WarmServiceListWarmSetsProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	warmServiceRunWarmSetSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_warm_proto.Services().ByName("WarmService").Methods().ByName("RunWarmSet"),
+			Procedure:  WarmServiceRunWarmSetProcedure,
+		}
+	})
+	warmServiceDeleteWarmSetSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_warm_proto.Services().ByName("WarmService").Methods().ByName("DeleteWarmSet"),
+			Procedure:  WarmServiceDeleteWarmSetProcedure,
+		}
+	})
 )
 
 // WarmServiceClient is a client for the godwit.v1.WarmService service.
 type WarmServiceClient interface {
 	// Creates a warm set. Idempotent by name: the same settings return the existing set, and
 	// different settings fail with id.conflict.
-	CreateWarmSet(context.Context, *connect.Request[v1.CreateWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
-	GetWarmSet(context.Context, *connect.Request[v1.GetWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
-	ListWarmSets(context.Context, *connect.Request[v1.ListWarmSetsRequest]) (*connect.Response[v1.ListWarmSetsResponse], error)
+	CreateWarmSet(context.Context, *v1.CreateWarmSetRequest) (*v1.WarmSet, error)
+	GetWarmSet(context.Context, *v1.GetWarmSetRequest) (*v1.WarmSet, error)
+	ListWarmSets(context.Context, *v1.ListWarmSetsRequest) (*v1.ListWarmSetsResponse, error)
 	// Starts a run, unless one is in progress.
-	RunWarmSet(context.Context, *connect.Request[v1.RunWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
+	RunWarmSet(context.Context, *v1.RunWarmSetRequest) (*v1.WarmSet, error)
 	// Removes a set and cancels its unfinished downloads. Downloaded files are kept.
-	DeleteWarmSet(context.Context, *connect.Request[v1.DeleteWarmSetRequest]) (*connect.Response[v1.DeleteWarmSetResponse], error)
+	DeleteWarmSet(context.Context, *v1.DeleteWarmSetRequest) (*v1.DeleteWarmSetResponse, error)
 }
 
-// NewWarmServiceClient constructs a client for the godwit.v1.WarmService service. By default, it
-// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
-// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
-// connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewWarmServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) WarmServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	warmServiceMethods := v1.File_godwit_v1_warm_proto.Services().ByName("WarmService").Methods()
-	return &warmServiceClient{
-		createWarmSet: connect.NewClient[v1.CreateWarmSetRequest, v1.WarmSet](
-			httpClient,
-			baseURL+WarmServiceCreateWarmSetProcedure,
-			connect.WithSchema(warmServiceMethods.ByName("CreateWarmSet")),
-			connect.WithClientOptions(opts...),
-		),
-		getWarmSet: connect.NewClient[v1.GetWarmSetRequest, v1.WarmSet](
-			httpClient,
-			baseURL+WarmServiceGetWarmSetProcedure,
-			connect.WithSchema(warmServiceMethods.ByName("GetWarmSet")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		listWarmSets: connect.NewClient[v1.ListWarmSetsRequest, v1.ListWarmSetsResponse](
-			httpClient,
-			baseURL+WarmServiceListWarmSetsProcedure,
-			connect.WithSchema(warmServiceMethods.ByName("ListWarmSets")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-			connect.WithClientOptions(opts...),
-		),
-		runWarmSet: connect.NewClient[v1.RunWarmSetRequest, v1.WarmSet](
-			httpClient,
-			baseURL+WarmServiceRunWarmSetProcedure,
-			connect.WithSchema(warmServiceMethods.ByName("RunWarmSet")),
-			connect.WithClientOptions(opts...),
-		),
-		deleteWarmSet: connect.NewClient[v1.DeleteWarmSetRequest, v1.DeleteWarmSetResponse](
-			httpClient,
-			baseURL+WarmServiceDeleteWarmSetProcedure,
-			connect.WithSchema(warmServiceMethods.ByName("DeleteWarmSet")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// warmServiceClient implements WarmServiceClient.
-type warmServiceClient struct {
-	createWarmSet *connect.Client[v1.CreateWarmSetRequest, v1.WarmSet]
-	getWarmSet    *connect.Client[v1.GetWarmSetRequest, v1.WarmSet]
-	listWarmSets  *connect.Client[v1.ListWarmSetsRequest, v1.ListWarmSetsResponse]
-	runWarmSet    *connect.Client[v1.RunWarmSetRequest, v1.WarmSet]
-	deleteWarmSet *connect.Client[v1.DeleteWarmSetRequest, v1.DeleteWarmSetResponse]
-}
-
-// CreateWarmSet calls godwit.v1.WarmService.CreateWarmSet.
-func (c *warmServiceClient) CreateWarmSet(ctx context.Context, req *connect.Request[v1.CreateWarmSetRequest]) (*connect.Response[v1.WarmSet], error) {
-	return c.createWarmSet.CallUnary(ctx, req)
-}
-
-// GetWarmSet calls godwit.v1.WarmService.GetWarmSet.
-func (c *warmServiceClient) GetWarmSet(ctx context.Context, req *connect.Request[v1.GetWarmSetRequest]) (*connect.Response[v1.WarmSet], error) {
-	return c.getWarmSet.CallUnary(ctx, req)
-}
-
-// ListWarmSets calls godwit.v1.WarmService.ListWarmSets.
-func (c *warmServiceClient) ListWarmSets(ctx context.Context, req *connect.Request[v1.ListWarmSetsRequest]) (*connect.Response[v1.ListWarmSetsResponse], error) {
-	return c.listWarmSets.CallUnary(ctx, req)
-}
-
-// RunWarmSet calls godwit.v1.WarmService.RunWarmSet.
-func (c *warmServiceClient) RunWarmSet(ctx context.Context, req *connect.Request[v1.RunWarmSetRequest]) (*connect.Response[v1.WarmSet], error) {
-	return c.runWarmSet.CallUnary(ctx, req)
-}
-
-// DeleteWarmSet calls godwit.v1.WarmService.DeleteWarmSet.
-func (c *warmServiceClient) DeleteWarmSet(ctx context.Context, req *connect.Request[v1.DeleteWarmSetRequest]) (*connect.Response[v1.DeleteWarmSetResponse], error) {
-	return c.deleteWarmSet.CallUnary(ctx, req)
+// NewWarmServiceClient constructs a client for the godwit.v1.WarmService service. Multiple service
+// clients may share a single connect.Client.
+func NewWarmServiceClient(client *connect.Client) WarmServiceClient {
+	return &warmServiceClient{client: client}
 }
 
 // WarmServiceHandler is an implementation of the godwit.v1.WarmService service.
 type WarmServiceHandler interface {
 	// Creates a warm set. Idempotent by name: the same settings return the existing set, and
 	// different settings fail with id.conflict.
-	CreateWarmSet(context.Context, *connect.Request[v1.CreateWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
-	GetWarmSet(context.Context, *connect.Request[v1.GetWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
-	ListWarmSets(context.Context, *connect.Request[v1.ListWarmSetsRequest]) (*connect.Response[v1.ListWarmSetsResponse], error)
+	CreateWarmSet(context.Context, *v1.CreateWarmSetRequest) (*v1.WarmSet, error)
+	GetWarmSet(context.Context, *v1.GetWarmSetRequest) (*v1.WarmSet, error)
+	ListWarmSets(context.Context, *v1.ListWarmSetsRequest) (*v1.ListWarmSetsResponse, error)
 	// Starts a run, unless one is in progress.
-	RunWarmSet(context.Context, *connect.Request[v1.RunWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
+	RunWarmSet(context.Context, *v1.RunWarmSetRequest) (*v1.WarmSet, error)
 	// Removes a set and cancels its unfinished downloads. Downloaded files are kept.
-	DeleteWarmSet(context.Context, *connect.Request[v1.DeleteWarmSetRequest]) (*connect.Response[v1.DeleteWarmSetResponse], error)
+	DeleteWarmSet(context.Context, *v1.DeleteWarmSetRequest) (*v1.DeleteWarmSetResponse, error)
 }
 
-// NewWarmServiceHandler builds an HTTP handler from the service implementation. It returns the path
-// on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewWarmServiceHandler(svc WarmServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	warmServiceMethods := v1.File_godwit_v1_warm_proto.Services().ByName("WarmService").Methods()
-	warmServiceCreateWarmSetHandler := connect.NewUnaryHandler(
-		WarmServiceCreateWarmSetProcedure,
-		svc.CreateWarmSet,
-		connect.WithSchema(warmServiceMethods.ByName("CreateWarmSet")),
-		connect.WithHandlerOptions(opts...),
+// RegisterWarmServiceHandler registers svc as the godwit.v1.WarmService implementation on server.
+func RegisterWarmServiceHandler(server *connect.Server, svc WarmServiceHandler) {
+	adapter := warmServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: warmServiceCreateWarmSetSpec(), Handler: adapter.createWarmSet},
+		connect.Method{Spec: warmServiceGetWarmSetSpec(), Handler: adapter.getWarmSet},
+		connect.Method{Spec: warmServiceListWarmSetsSpec(), Handler: adapter.listWarmSets},
+		connect.Method{Spec: warmServiceRunWarmSetSpec(), Handler: adapter.runWarmSet},
+		connect.Method{Spec: warmServiceDeleteWarmSetSpec(), Handler: adapter.deleteWarmSet},
 	)
-	warmServiceGetWarmSetHandler := connect.NewUnaryHandler(
-		WarmServiceGetWarmSetProcedure,
-		svc.GetWarmSet,
-		connect.WithSchema(warmServiceMethods.ByName("GetWarmSet")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	warmServiceListWarmSetsHandler := connect.NewUnaryHandler(
-		WarmServiceListWarmSetsProcedure,
-		svc.ListWarmSets,
-		connect.WithSchema(warmServiceMethods.ByName("ListWarmSets")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
-		connect.WithHandlerOptions(opts...),
-	)
-	warmServiceRunWarmSetHandler := connect.NewUnaryHandler(
-		WarmServiceRunWarmSetProcedure,
-		svc.RunWarmSet,
-		connect.WithSchema(warmServiceMethods.ByName("RunWarmSet")),
-		connect.WithHandlerOptions(opts...),
-	)
-	warmServiceDeleteWarmSetHandler := connect.NewUnaryHandler(
-		WarmServiceDeleteWarmSetProcedure,
-		svc.DeleteWarmSet,
-		connect.WithSchema(warmServiceMethods.ByName("DeleteWarmSet")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/godwit.v1.WarmService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case WarmServiceCreateWarmSetProcedure:
-			warmServiceCreateWarmSetHandler.ServeHTTP(w, r)
-		case WarmServiceGetWarmSetProcedure:
-			warmServiceGetWarmSetHandler.ServeHTTP(w, r)
-		case WarmServiceListWarmSetsProcedure:
-			warmServiceListWarmSetsHandler.ServeHTTP(w, r)
-		case WarmServiceRunWarmSetProcedure:
-			warmServiceRunWarmSetHandler.ServeHTTP(w, r)
-		case WarmServiceDeleteWarmSetProcedure:
-			warmServiceDeleteWarmSetHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
 }
 
 // UnimplementedWarmServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedWarmServiceHandler struct{}
 
-func (UnimplementedWarmServiceHandler) CreateWarmSet(context.Context, *connect.Request[v1.CreateWarmSetRequest]) (*connect.Response[v1.WarmSet], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.WarmService.CreateWarmSet is not implemented"))
+func (UnimplementedWarmServiceHandler) CreateWarmSet(context.Context, *v1.CreateWarmSetRequest) (*v1.WarmSet, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.WarmService.CreateWarmSet is not implemented")
 }
 
-func (UnimplementedWarmServiceHandler) GetWarmSet(context.Context, *connect.Request[v1.GetWarmSetRequest]) (*connect.Response[v1.WarmSet], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.WarmService.GetWarmSet is not implemented"))
+func (UnimplementedWarmServiceHandler) GetWarmSet(context.Context, *v1.GetWarmSetRequest) (*v1.WarmSet, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.WarmService.GetWarmSet is not implemented")
 }
 
-func (UnimplementedWarmServiceHandler) ListWarmSets(context.Context, *connect.Request[v1.ListWarmSetsRequest]) (*connect.Response[v1.ListWarmSetsResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.WarmService.ListWarmSets is not implemented"))
+func (UnimplementedWarmServiceHandler) ListWarmSets(context.Context, *v1.ListWarmSetsRequest) (*v1.ListWarmSetsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.WarmService.ListWarmSets is not implemented")
 }
 
-func (UnimplementedWarmServiceHandler) RunWarmSet(context.Context, *connect.Request[v1.RunWarmSetRequest]) (*connect.Response[v1.WarmSet], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.WarmService.RunWarmSet is not implemented"))
+func (UnimplementedWarmServiceHandler) RunWarmSet(context.Context, *v1.RunWarmSetRequest) (*v1.WarmSet, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.WarmService.RunWarmSet is not implemented")
 }
 
-func (UnimplementedWarmServiceHandler) DeleteWarmSet(context.Context, *connect.Request[v1.DeleteWarmSetRequest]) (*connect.Response[v1.DeleteWarmSetResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.WarmService.DeleteWarmSet is not implemented"))
+func (UnimplementedWarmServiceHandler) DeleteWarmSet(context.Context, *v1.DeleteWarmSetRequest) (*v1.DeleteWarmSetResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.WarmService.DeleteWarmSet is not implemented")
+}
+
+type warmServiceClient struct {
+	client *connect.Client
+}
+
+func (c *warmServiceClient) CreateWarmSet(ctx context.Context, req *v1.CreateWarmSetRequest) (*v1.WarmSet, error) {
+	var res v1.WarmSet
+	if err := c.client.CallUnary(ctx, warmServiceCreateWarmSetSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *warmServiceClient) GetWarmSet(ctx context.Context, req *v1.GetWarmSetRequest) (*v1.WarmSet, error) {
+	var res v1.WarmSet
+	if err := c.client.CallUnary(ctx, warmServiceGetWarmSetSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *warmServiceClient) ListWarmSets(ctx context.Context, req *v1.ListWarmSetsRequest) (*v1.ListWarmSetsResponse, error) {
+	var res v1.ListWarmSetsResponse
+	if err := c.client.CallUnary(ctx, warmServiceListWarmSetsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *warmServiceClient) RunWarmSet(ctx context.Context, req *v1.RunWarmSetRequest) (*v1.WarmSet, error) {
+	var res v1.WarmSet
+	if err := c.client.CallUnary(ctx, warmServiceRunWarmSetSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *warmServiceClient) DeleteWarmSet(ctx context.Context, req *v1.DeleteWarmSetRequest) (*v1.DeleteWarmSetResponse, error) {
+	var res v1.DeleteWarmSetResponse
+	if err := c.client.CallUnary(ctx, warmServiceDeleteWarmSetSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type warmServiceHandler struct{ svc WarmServiceHandler }
+
+func (h warmServiceHandler) createWarmSet(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CreateWarmSetRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CreateWarmSet(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h warmServiceHandler) getWarmSet(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetWarmSetRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetWarmSet(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h warmServiceHandler) listWarmSets(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListWarmSetsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListWarmSets(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h warmServiceHandler) runWarmSet(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RunWarmSetRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RunWarmSet(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h warmServiceHandler) deleteWarmSet(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.DeleteWarmSetRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.DeleteWarmSet(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
 }
