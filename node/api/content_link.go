@@ -103,7 +103,7 @@ func (s *service) signLink(ctx context.Context, target linkTarget, ttl time.Dura
 	}
 	query.Set("signature", signature(key, target.subject, query.Get("expires")))
 	if grant.Source != 0 {
-		query.Set("signer", signer(key, query.Get("signature"), grant, 0))
+		query.Set("signer", signer(key, query.Get("signature"), grant))
 	}
 	if ns := caller.Namespace(ctx); ns != namespace.Default {
 		query.Set("namespace", ns)
@@ -119,16 +119,15 @@ func signature(key []byte, subject, expires string) string {
 }
 
 // needsSigner is prepended to the "expires" parameter of a link that is valid only with a "signer" parameter. The
-// signature covers it, so the requirement cannot be removed. Older versions parse it as a leading zero, so they still
-// accept the link during an upgrade.
+// signature covers it, so the requirement cannot be removed.
 const needsSigner = "0"
 
 // signer returns the value of the "signer" parameter, which ties a signed link to a token's grant without revealing
-// either. A non-zero expires is the Unix time at which downloads are cut off; only versions up to 0.8.0 set it.
-func signer(key []byte, signature string, grant auth.Grant, expires int64) string {
+// either. The zeros are part of the format of links.
+func signer(key []byte, signature string, grant auth.Grant) string {
 	m := hmac.New(sha256.New, key)
-	fmt.Fprintf(m, "signer of a link\n%s\n%d\n%d", signature, grant.Source, expires)
-	return fmt.Sprintf("%d.%s", expires, base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:16]))
+	fmt.Fprintf(m, "signer of a link\n%s\n%d\n0", signature, grant.Source)
+	return "0." + base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:16])
 }
 
 // hasSignature reports whether a request uses a signed link. Such a request is served only if the link is valid.
@@ -176,13 +175,8 @@ func (s *service) readLink(r *http.Request) (link apigate.SignedLink, valid bool
 	if i < 0 || !strings.HasPrefix(expires, needsSigner) {
 		return link, i >= 0
 	}
-	digits, _, _ := strings.Cut(query.Get("signer"), ".")
-	signerExpires, _ := strconv.ParseInt(digits, 10, 64) // no grant matches after an error
-	if signerExpires != 0 {
-		link.SignerExpires = time.Unix(signerExpires, 0)
-	}
 	link.MadeWith = func(grant auth.Grant) bool {
-		return hmac.Equal([]byte(query.Get("signer")), []byte(signer(keys[i], query.Get("signature"), grant, signerExpires)))
+		return hmac.Equal([]byte(query.Get("signer")), []byte(signer(keys[i], query.Get("signature"), grant)))
 	}
 	return link, true
 }

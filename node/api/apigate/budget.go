@@ -31,7 +31,7 @@ const (
 )
 
 // errBusy is returned when the node has no room for another large request. It deliberately does not use the
-// server.overloaded code, because released clients do not retry on that.
+// server.overloaded code, because clients do not retry on that.
 var errBusy = errcode.Errorf(errcode.NotOwner, "node is busy with other large requests")
 
 // Budget limits the resources used by large requests, which have more than [MaxRequest] bytes or smallValues values.

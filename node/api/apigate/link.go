@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"time"
 
 	"godwit/internal/caller"
 	"godwit/node/api/audit"
@@ -18,9 +17,6 @@ type SignedLink struct {
 	// MadeWith reports whether the link was created by the token or role binding behind the given grant. It is nil if
 	// the link does not depend on a credential.
 	MadeWith func(auth.Grant) bool
-	// SignerExpires is when the token that created the link expires, or zero. Only links from version 0.8.0 and earlier
-	// include it.
-	SignerExpires time.Time
 }
 
 // Signer returns the grant that allows the caller to read content, or the zero Grant if there is none. Signed links are
@@ -62,9 +58,6 @@ func (g Guard) ServeLink(w http.ResponseWriter, r *http.Request, link SignedLink
 
 // checkSigner returns an error if the credential that created a link is no longer allowed to read its content.
 func (g Guard) checkSigner(ctx context.Context, link SignedLink) (err error) {
-	if !link.SignerExpires.IsZero() && !time.Now().Before(link.SignerExpires) {
-		return errSignerGone()
-	}
 	var who auth.Identity
 	among := func(grants []auth.Grant) bool {
 		who.Grants = slices.DeleteFunc(grants, func(g auth.Grant) bool { return !link.MadeWith(g) })

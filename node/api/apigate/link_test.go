@@ -27,9 +27,8 @@ func download(t *testing.T, g Guard, link SignedLink) <-chan int {
 func TestLinkEndsWithItsCredential(t *testing.T) {
 	ml := auth.Scope{Namespace: "ml"}
 	for name, c := range map[string]struct {
-		root     bool
-		lifetime time.Duration
-		end      func(t *testing.T, first, second Guard) error
+		root bool
+		end  func(t *testing.T, first, second Guard) error
 	}{
 		"revoked": {end: func(t *testing.T, first, _ Guard) error { return first.Teams.RevokeToken(t.Context(), ml, "ci") }},
 		"created again": {end: func(t *testing.T, first, _ Guard) error {
@@ -37,7 +36,6 @@ func TestLinkEndsWithItsCredential(t *testing.T) {
 			_, err := first.Teams.CreateToken(t.Context(), "ml", "root", &pb.CreateTokenRequest{Name: "ci", Role: "writer"})
 			return err
 		}},
-		"expired": {lifetime: time.Minute + time.Second, end: func(*testing.T, Guard, Guard) error { return nil }},
 		"namespace removed": {root: true, end: func(t *testing.T, first, _ Guard) error {
 			return first.Teams.DeleteNamespace(t.Context(), "ml")
 		}},
@@ -63,9 +61,6 @@ func TestLinkEndsWithItsCredential(t *testing.T) {
 			who, _ := first.identify(t.Context(), secret)
 			signer := Access{Identity: who, Namespace: "ml"}.Signer()
 			link := SignedLink{Namespace: "ml", MadeWith: func(g auth.Grant) bool { return g == signer }}
-			if c.lifetime > 0 {
-				link.SignerExpires = time.Now().Add(c.lifetime)
-			}
 			time.Sleep(time.Second) // the second node is not told about changes
 			open := download(t, second, link)
 			time.Sleep(time.Minute - time.Second)

@@ -15,7 +15,7 @@ import (
 )
 
 // outputOnly lists the transfer fields that only the server may set. The fields set by [fillShown] are ignored instead
-// of rejected, because an older client that resubmits a transfer does not know to clear them.
+// of rejected, because a client that resubmits a transfer need only clear these.
 var outputOnly = []protoreflect.Name{
 	"status", "pause_reasons", "progress", "owner", "attempts", "response", "error",
 	"create_time", "update_time", "etag", "skipped", "retry_time", "wait_reason", "finish_time", "source_user_key",
@@ -61,7 +61,7 @@ func ReadSpec(spec *request.Spec, m *pb.Transfer) *errcode.Error {
 		ListID:        m.GetListId(),
 	}
 	transferFields.Decode(spec, m)
-	spec.CreatedByUser = "" // output only, but older clients do not clear it in a copy
+	spec.CreatedByUser = "" // output only, but a client may leave it in a copy
 	spec.IfExists = cmp.Or(spec.IfExists, request.IfExistsFail)
 	spec.Priority = cmp.Or(spec.Priority, request.PriorityDefault)
 	spec.Cost = cmp.Or(spec.Cost, request.CostDefault)

@@ -94,12 +94,6 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 					continue
 				}
 				counts = response.GetCounts()
-				if c.oneWay && counts.GetExtra() > 0 {
-					return errNoOneWay
-				}
-				if req.GetLinks() == pb.Sync_FOLLOW_ALL && counts.GetSkipped() > 0 && counts.SkippedLinks == nil {
-					return errNoFollowAll
-				}
 				for _, d := range response.GetDifferences() {
 					if err := c.writeDifference(write, d); err != nil {
 						return err
@@ -151,10 +145,6 @@ func (c *checkCommand) missingDestination(err error, to operand, arg string) err
 }
 
 const noWildcards = "'godwit check' does not support wildcards. Specify the folders and select files with --include PATTERN."
-
-var errNoOneWay = &cli.Error{Code: client.CodeIncompatible, Message: "server is too old to support --one-way"}
-
-var errNoFollowAll = &cli.Error{Code: client.CodeIncompatible, Message: "server is too old to support --links follow-all"}
 
 var errNothingSelected = &cli.Error{
 	Code:    string(errcode.SourceMissing),

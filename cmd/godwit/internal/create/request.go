@@ -134,10 +134,7 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	case "sha512":
 		t.Checksums.Sha512 = &sum.Digits
 	case "sha384":
-		// Also set Digest, so that an older server that does not know the Sha384 field rejects the request instead of
-		// ignoring the checksum.
 		t.Checksums.Sha384 = &sum.Digits
-		t.Digest = sum.Algorithm
 	case "sha1":
 		t.Checksums.Sha1 = &sum.Digits
 	case "md5":
