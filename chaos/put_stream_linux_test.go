@@ -44,6 +44,8 @@ const (
 	dumpSize = 40 * mib
 	// pastSpool is an offset in the dump that is reached only by streaming.
 	pastSpool = 20 * mib
+	// backendAttempts is how often the S3 backend sends a request before it reports a failure.
+	backendAttempts = 4
 )
 
 func newStreamWorld(t *testing.T) *streamWorld {
@@ -161,6 +163,8 @@ func TestPutStreamsToEveryBucket(t *testing.T) {
 			}
 		}
 		put("alone")
+		put("alone") // identical
+		w.shell(5, fmt.Sprintf(`{ head -c -1 "$1"; printf x; } | "$0" put - %s://bucket/alone`, scheme))
 		host := w.startPut("s3://bucket/host-" + scheme)
 		put("guest")
 		host.input.Close()
@@ -221,6 +225,47 @@ func TestStreamedPut(t *testing.T) {
 			w.shell(0, `cat "$1" | "$0" put - s3://bucket/dump --if-exists skip`)
 			w.wantObject([]byte("old"))
 		},
+		"identical object": func(w *streamWorld) {
+			putObject(w, w.s3, "bucket/dump", w.dump)
+			w.shell(0, `"$0" put - s3://bucket/dump -- cat "$1"`)
+			var reads atomic.Int32
+			w.s3.SetFaults(func(c s3test.Call) s3test.Fault { // an outage after the spooled input was compared
+				if c.Op != "GetObject" {
+					return s3test.Fault{}
+				}
+				n := reads.Add(1)
+				return s3test.Fault{Drop: 4 <= n && n < 4+backendAttempts}
+			})
+			w.shell(0, `cat "$1" | "$0" put - s3://bucket/dump`)
+			w.s3.SetFaults(nil)
+			w.shell(5, `"$0" put - s3://bucket/dump --if-exists fail -- cat "$1"`)
+			if got := w.shell(1, `"$0" put - s3://bucket/dump -- sh -c 'cat "$0"; exit 3' "$1"`); !strings.Contains(got.stderr, "source.command_failed") {
+				w.Errorf("got %q, want source.command_failed", got.stderr)
+			}
+			w.wantObject(w.dump)
+		},
+		"different object": func(w *streamWorld) {
+			putObject(w, w.s3, "bucket/dump", w.dump)
+			for _, script := range []string{
+				`{ head -c -1 "$1"; printf x; } | "$0" put - s3://bucket/dump`,
+				`"$0" put - s3://bucket/dump -- head -c -1 "$1"`,
+				`"$0" put - s3://bucket/dump -- head -c 32M "$1"`, // ends with a block of the comparison
+				`{ cat "$1"; printf x; } | "$0" put - s3://bucket/dump`,
+				`"$0" put - s3://bucket/dump -- sh -c 'head -c 30M /dev/zero; exec tail -f /dev/null'`, // the end is not awaited
+				fmt.Sprintf(`"$0" put - s3://bucket/dump --checksum sha256:%x -- head -c 40M /dev/zero`, sha256.Sum256(w.dump)),
+				fmt.Sprintf(`"$0" put - s3://bucket/dump --checksum sha256:%x <"$1"`, sha256.Sum256(nil)),
+			} {
+				if got := w.shell(5, script); !strings.Contains(got.stderr, "dest.exists") {
+					w.Errorf("%s: got %q, want dest.exists", script, got.stderr)
+				}
+			}
+			w.wantObject(w.dump)
+			if got := w.shell(0, `"$0" status`); strings.Contains(got.stdout, "failed") {
+				w.Errorf("a rejected input left a transfer: %s", got.stdout)
+			}
+			w.shell(5, `"$0" put - s3://bucket/dump --id x -- head -c 30M "$1"`)
+			w.shell(0, `"$0" put - s3://bucket/dump --id x --if-exists overwrite -- head -c 30M "$1"`)
+		},
 		"interrupt": func(w *streamWorld) {
 			p := w.startPut(dumpURL)
 			w.feed(p, w.dump[:pastSpool])
@@ -229,7 +274,6 @@ func TestStreamedPut(t *testing.T) {
 			w.wantObject(nil)
 		},
 		"short outage": func(w *streamWorld) {
-			const backendAttempts = 4
 			var attempts atomic.Int32
 			w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
 				isLast := c.Op == "UploadPart" && c.Header.Get("Content-Length") == strconv.Itoa(14*mib)

@@ -28,6 +28,12 @@ func (s *State) KeepsEqual() bool {
 	return mayKeep && spec.IfExists != request.IfExistsSkip && spec.HasChecksum() && isFirst
 }
 
+// comparesFirst reports whether a download looks for an identical destination before it opens its source. A pipe always
+// does, because it cannot be compared after it was sent.
+func (s *State) comparesFirst() bool {
+	return s.Spec.ComparesExisting() && (s.Gen.Stored != "" || s.Spec.Piped())
+}
+
 func (m *machine) onKeptExamined(ev KeptExamined) {
 	if !m.active() || m.Delivered {
 		return

@@ -119,7 +119,7 @@ func (m *machine) beginCopy() {
 		m.onPartsFound(PartsFound{Parts: append(m.Gen.Ledger.Parts(), m.Gen.Ledger.Beginnings()...)})
 	case m.Gen.Upload != (UploadRef{}) && m.Gen.Resumable:
 		m.do(ListParts{Upload: m.Gen.Upload})
-	case m.Spec.IfExists == request.IfExistsSkip, m.KeepsEqual(), m.Gen.Stored != "" && m.Spec.ComparesExisting():
+	case m.Spec.IfExists == request.IfExistsSkip, m.KeepsEqual(), m.comparesFirst():
 		m.do(CheckDestination{})
 	default:
 		m.open()

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/copying/spool"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -17,6 +18,7 @@ import (
 // keptCheck examines an existing destination file that the transfer would keep instead of overwriting.
 type keptCheck struct {
 	stores ends.Stores
+	spool  *spool.Spool
 	spec   request.Spec
 	at     backend.Location
 }
@@ -31,7 +33,7 @@ func (t *transferActor) keptCheck() *keptCheck {
 }
 
 func (t *transferActor) newKeptCheck() *keptCheck {
-	k := &keptCheck{stores: t.cfg.Stores, spec: t.state.Spec}
+	k := &keptCheck{stores: t.cfg.Stores, spool: t.cfg.Spool, spec: t.state.Spec}
 	k.at = backend.LocationOf(&k.spec, k.spec.Destination)
 	if t.uploads() {
 		k.at.Place = place.Of(t.state.SendURL())
@@ -86,7 +88,11 @@ func reportsExisting(ev transfer.Event) bool {
 // compare checks that the destination has the same content as the source. If it differs or cannot be compared, compare
 // fails with dest.exists. Temporary errors are returned unchanged.
 func (k *keptCheck) compare(ctx context.Context) (examined transfer.KeptExamined, _ error) {
-	proof, err := k.stores.FindCopy(ctx, &k.spec)
+	findCopy := k.stores.FindCopy
+	if k.spec.Piped() {
+		findCopy = k.findCopyOfPipe
+	}
+	proof, err := findCopy(ctx, &k.spec)
 	switch {
 	case backend.IsTransient(err), errcode.Has(err, errcode.DestExists):
 		return examined, err
@@ -94,7 +100,7 @@ func (k *keptCheck) compare(ctx context.Context) (examined transfer.KeptExamined
 		return examined, errcode.Errorf(errcode.DestExists, "destination already exists, and cannot be compared with the source")
 	}
 	examined.Size = proof.Source.Size
-	examined.Digests = transfer.Digested{SHA256: k.spec.SHA256, Other: k.spec.Declared.Digits} // FindCopy verified them
+	examined.Digests = transfer.Digested{SHA256: k.spec.SHA256, Other: k.spec.Declared.Digits} // findCopy verified them
 	return examined, nil
 }
 

@@ -15,12 +15,18 @@ type retryingSink struct {
 }
 
 func (s retryingSink) Commit(ctx context.Context) (backend.Part, error) {
+	policy := PartRetryPolicy(s.cfg.PartRetries, s.cfg.PartRetryFor)
+	return retry.Get(ctx, policy, func() (backend.Part, error) { return s.PartSink.Commit(ctx) })
+}
+
+// PartRetryPolicy returns the policy for one request that starts now. It retries transient errors until both the
+// retries and the time are used up.
+func PartRetryPolicy(retries int, retryFor time.Duration) retry.Policy {
 	began := time.Now()
 	failures := 0
 	retryable := func(err error) bool {
 		failures++
-		return backend.IsTransient(err) && (failures <= s.cfg.PartRetries || time.Since(began) < s.cfg.PartRetryFor)
+		return backend.IsTransient(err) && (failures <= retries || time.Since(began) < retryFor)
 	}
-	policy := retry.Policy{Retries: retry.Forever, Retryable: retryable}
-	return retry.Get(ctx, policy, func() (backend.Part, error) { return s.PartSink.Commit(ctx) })
+	return retry.Policy{Retries: retry.Forever, Retryable: retryable}
 }

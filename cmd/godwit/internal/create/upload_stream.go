@@ -9,6 +9,7 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // A stream's part size doubles every 1,000 parts, and its parts must fit in the 256 MiB memory budget.
@@ -65,10 +66,24 @@ func (u *uploader) stream(ctx context.Context, s *session.Session, t *pb.Transfe
 	t.PartSize = cmp.Or(t.GetPartSize(), streamPart)
 	u.Streaming = true
 	if err := u.RunOne(ctx, s, t); err != nil {
+		if cli.Describe(err).GetCode() == string(errcode.DestExists) && t.GetCompletionGroup() == "" {
+			deleteRejected(ctx, s, t.GetSource().GetUrl())
+		}
 		return err
 	}
 	// Drain the input. If the upload was skipped, the process writing it would otherwise be killed by SIGPIPE.
 	disconnect()
 	_, err = io.Copy(io.Discard, contextReader{ctx: ctx, r: rest})
 	return err
+}
+
+// deleteRejected deletes the failed transfer of a pipe whose destination has other content. Spooled input is rejected
+// before it has a transfer, and in both cases the command can then be repeated with its ID and --if-exists overwrite.
+func deleteRejected(ctx context.Context, s *session.Session, pipe string) {
+	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_FAILED}}) {
+		if err == nil && t.GetSource().GetUrl() == pipe {
+			_ = s.Delete(ctx, t.GetId()) // the rejection is the error to report
+			return
+		}
+	}
 }
