@@ -181,12 +181,12 @@ release() {
 		--values deploy/helm/godwit/ci/minimal-values.yaml | grep -E "image: .*godwit:$version"
 }
 
-# upgrade_package installs a package into an empty root, over one with the version number of 0.4.0, and purges it.
+# upgrade_package installs a package into an empty root, over one with a lower version number, and purges it.
 upgrade_package() {
 	local root=$work/debian
 	local dpkg=(dpkg --root "$root" --log /dev/null --force-not-root --force-script-chrootless --refuse-downgrade --path-include '/*')
 	mkdir -p "$root/var/lib/dpkg"
-	"${dpkg[@]}" --install "$(VERSION=0.0.0~git20261228.b47905ee GODWIT_STAGE=$work/local deploy/deb.sh "$work")"
+	"${dpkg[@]}" --install "$(VERSION=0.0.1 GODWIT_STAGE=$work/local deploy/deb.sh "$work")"
 	echo '# edited' >>"$root/etc/godwit/godwit.yaml"
 	cp "$root/etc/godwit/token" "$work/token"
 	"${dpkg[@]}" --install "$1"

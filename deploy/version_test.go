@@ -42,8 +42,8 @@ func TestLaterCommitsUpgradeThePackage(t *testing.T) {
 	if err != nil || len(versions) != 5 || versions[2] != "0.5.0" {
 		t.Fatalf("want five versions, with 0.5.0 for the tag: %v\n%s", err, out)
 	}
-	earlier := "0.0.0~git20261228.b47905ee" // the package of 0.4.0
-	for _, later := range versions {
+	earlier := versions[0]
+	for _, later := range versions[1:] {
 		if exec.CommandContext(t.Context(), dpkg, "--compare-versions", earlier, "lt", later).Run() != nil {
 			t.Errorf("%s is no upgrade of %s", later, earlier)
 		}

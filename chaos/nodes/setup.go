@@ -34,12 +34,9 @@ func (s *Setup) writeCommands(path string) error {
 	}
 	commands := map[string]any{}
 	for name, c := range s.Config.Commands {
-		command := map[string]any{"argv": c.Argv}
+		command := map[string]any{"argv": c.Argv, "limit": c.Limit}
 		if len(c.Env) > 0 {
 			command["env"] = c.Env
-		}
-		if c.Limit > 0 {
-			command["limit"] = c.Limit
 		}
 		commands[name] = command
 	}

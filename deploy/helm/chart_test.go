@@ -282,6 +282,7 @@ func TestRefusedValues(t *testing.T) {
 		"minReadySeconds=-1":                 "minReadySeconds",
 		"replica=3":                          "replica",
 		"replicas=-1":                        "replicas",
+		"enabled=null,minReadySeconds=null":  "--reset-then-reuse-values",
 		"tls.clientCerts=no":                 "clientCerts",
 		"config.client-certs=optional":       "config.client-certs",
 		"image.digest=latest":                "digest",
@@ -339,10 +340,9 @@ func TestAlerts(t *testing.T) {
 }
 
 // With --reuse-values, an upgrade has no defaults for the values that the installed chart lacks.
-func TestValuesOfTheFirstChartSuffice(t *testing.T) {
+func TestOptionalValuesMayBeMissing(t *testing.T) {
 	const values = "godwit/ci/minimal-values.yaml"
 	const added = "caBundle=null,knownHosts=null,extraVolumes=null,extraVolumeMounts=null,extraInitContainers=null," +
-		"enabled=null,minReadySeconds=null,podSecurityContext=null,securityContext=null," +
 		"global=null,commonLabels=null,annotations=null,image.digest=null,tls.clientCerts=null,service.extraSpec=null," +
 		"extraEnvFrom=null,extraObjects=null"
 	got := fmt.Sprint(render(t, "--values", values, "--set", added))

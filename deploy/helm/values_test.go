@@ -137,16 +137,16 @@ func TestVolumeOnTmp(t *testing.T) {
 	}
 }
 
-// An image of 0.9.0 rejects the key, so the default must not be in the configuration.
-func TestClientCertsAreConfiguredOnlyIfOptional(t *testing.T) {
-	for set, want := range map[string]bool{
-		"tls.clientCerts=optional":                   true,
-		"tls.clientCerts=required":                   false,
-		"tls.clientCerts=optional,tls.enabled=false": false,
+func TestClientCerts(t *testing.T) {
+	for set, want := range map[string]string{
+		"tls.clientCerts=optional":                   "optional",
+		"tls.clientCerts=required":                   "required",
+		"tls.clientCerts=optional,tls.enabled=false": "",
 	} {
 		file := text(t, renderMinimal(t, set)["ConfigMap/trial-godwit"], "data", "godwit.yaml")
-		if strings.Contains(file, "client-certs") != want || strings.Contains(file, "client-certs: optional\n") != want {
-			t.Errorf("with %s, the configuration is:\n%s", set, file)
+		_, rest, _ := strings.Cut(file, "client-certs: ")
+		if got, _, _ := strings.Cut(rest, "\n"); got != want {
+			t.Errorf("with %s, client-certs is %q, want %q", set, got, want)
 		}
 	}
 }

@@ -14,8 +14,7 @@ def verify_webhook(secret: str, headers: Mapping[str, str], body: bytes, *, tole
     """Return the event in the raw body of a delivery, if it was signed with the secret within tolerance seconds.
 
     Otherwise raise Error with the code auth.required. An event may arrive more than once, with the same "id".
-    Its content is "data" in every format of a webhook. With the format BINARY, the fields of "data" other than "id"
-    are also at the top level, where receivers that were written for 0.5.0 read them.
+    Its content is "data" in every format of a webhook.
     """
     key = _webhook_key(secret)
     values = {name.lower(): value for name, value in headers.items()}
@@ -34,7 +33,7 @@ def verify_webhook(secret: str, headers: Mapping[str, str], body: bytes, *, tole
     attributes = {name.removeprefix("ce-"): value for name, value in values.items() if name.startswith("ce-")}
     if not attributes:  # the request to a resolver
         return content
-    return {**attributes, "datacontenttype": "application/json", **content, "id": values["webhook-id"], "data": content}
+    return {**attributes, "datacontenttype": "application/json", "id": values["webhook-id"], "data": content}
 
 
 def _webhook_key(secret: str) -> bytes:

@@ -566,8 +566,7 @@ class Cases:
         got = [(event["type"], event["subject"], event["data"]["status"]) for event in events]
         self.assertEqual(got, [("godwit.transfer.finished", "binary", status) for status in ("FAILED", "COMPLETED")])
         self.assertNotEqual(events[0]["id"], events[1]["id"])
-        for name in events[1]["data"].keys() - {"id"}:
-            self.assertEqual(events[1][name], events[1]["data"][name], f"0.5.0 had {name} at the top level")
+        self.assertNotIn("status", events[1])
 
 
 class Direct(Cases, unittest.TestCase):

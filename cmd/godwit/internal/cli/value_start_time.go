@@ -11,11 +11,9 @@ import (
 // StartTime is a flag that holds a future time, based on the local clock.
 type StartTime struct{ time.Time }
 
-// Add registers --start-at and its hidden alias --not-before.
+// Add registers --start-at.
 func (f *StartTime) Add(fs *pflag.FlagSet) {
 	fs.Var(f, "start-at", "start no earlier than this `time`: 22:00, '2026-12-24 22:00', or 2h for two hours from now")
-	fs.Var(f, "not-before", "same as --start-at")
-	fs.Lookup("not-before").Hidden = true
 }
 
 func (f *StartTime) String() string {

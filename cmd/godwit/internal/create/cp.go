@@ -110,7 +110,7 @@ func (c *copyCommand) run(ctx context.Context, args []string) error {
 }
 
 // applyDryRunVariable makes cp honor GODWIT_DRY_RUN when it is used with -r, multiple sources or a wildcard.
-// Single-file copies ignore the variable for backward compatibility, because existing scripts may set it only for sync.
+// Single-file copies ignore the variable, as the manual promises to scripts that set it only for sync.
 func (c *copyCommand) applyDryRunVariable(all *sources) error {
 	if !c.recursive && !all.several {
 		return nil

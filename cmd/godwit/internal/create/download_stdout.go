@@ -46,8 +46,6 @@ func (o *stdoutTarget) redirect(dest string) string {
 // file returns the path of the buffer file for a download to standard output. If space allows, the whole file is kept
 // until all output is written, so that a repeated command need not fetch it again. Concurrent identical commands get
 // separate files, because each removes its file when it finishes.
-//
-// The name deliberately differs from the one used by version 0.9.0, which would output discarded ranges as zeros.
 func (o *stdoutTarget) file(url string) (string, error) {
 	if !o.local() {
 		return "", cli.Usagef("cannot write to standard output with --server: specify a DEST and read it with 'godwit transfer cat ID'")

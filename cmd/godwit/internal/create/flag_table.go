@@ -1133,7 +1133,6 @@ func (inv *invocation) flagTable() []flagGroup {
 				usage: "queue priority",
 			},
 			{name: "start-at", in: fileCmds, on: singleFiles},
-			{name: "not-before", in: fileCmds, on: singleFiles},
 			{
 				name:  "no-start",
 				value: &inv.NoStart,

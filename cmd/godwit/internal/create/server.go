@@ -306,8 +306,7 @@ func (c *connector) connectServers(t *pb.Transfer, r route, f *file) error {
 	}
 
 	if r != folders && !twoServers {
-		// If only one endpoint is a server, store its settings on the transfer rather than on the endpoint, for
-		// compatibility with older godwit versions.
+		// With only one server, use the API's shorthand on the transfer. Cookies and pinned commits are looked up there.
 		s := &c.source
 		at := t.GetSource()
 		if r == uploads {

@@ -81,37 +81,13 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if .Values.tls.enabled }}https{{ else }}http{{ end -}}
 {{- end -}}
 
-{{/*
-A security context from the values. After --reuse-values from a chart that had no such values, the defaults
-are missing too, and a pod without its group could not read its keys. The value null must still mean none.
-*/}}
-{{- define "godwit.context" -}}
-{{- $context := get .values .name | default dict -}}
-{{- if not (and (hasKey .values "enabled") (hasKey .values "minReadySeconds")) -}}
-{{- $context = mergeOverwrite .former $context -}}
-{{- end -}}
-{{- toYaml $context -}}
-{{- end -}}
-
-{{- define "godwit.podSecurityContext" -}}
-{{- $former := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532
-  "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
-{{- include "godwit.context" (dict "values" .Values "name" "podSecurityContext" "former" $former) -}}
-{{- end -}}
-
-{{- define "godwit.securityContext" -}}
-{{- $former := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "runAsNonRoot" true
-  "capabilities" (dict "drop" (list "ALL")) -}}
-{{- include "godwit.context" (dict "values" .Values "name" "securityContext" "former" $former) -}}
-{{- end -}}
-
 {{/* Prints "true" if the root file system is read-only and no volume of the user is mounted on /tmp. */}}
 {{- define "godwit.needsTmp" -}}
 {{- $mounted := and .Values.files.existingClaim (eq (clean .Values.files.mountPath) "/tmp") -}}
 {{- range .Values.extraVolumeMounts -}}
 {{- $mounted = or $mounted (eq (clean .mountPath) "/tmp") -}}
 {{- end -}}
-{{- if and (include "godwit.securityContext" . | fromYaml).readOnlyRootFilesystem (not $mounted) }}true{{ end -}}
+{{- if and (.Values.securityContext).readOnlyRootFilesystem (not $mounted) }}true{{ end -}}
 {{- end -}}
 
 {{/* The configuration file: what the chart knows, and what it was told besides. */}}
@@ -128,8 +104,7 @@ are missing too, and a pod without its group could not read its keys. The value 
 {{- $_ := set $own "tls-cert" (printf "/etc/godwit/tls/%s" .Values.tls.cert) -}}
 {{- $_ := set $own "tls-key" (printf "/etc/godwit/tls/%s" .Values.tls.key) -}}
 {{- $_ := set $own "tls-ca" (printf "/etc/godwit/tls/%s" .Values.tls.ca) -}}
-{{- /* The default is omitted, because an image of 0.9.0 rejects the key. */ -}}
-{{- if eq (toString .Values.tls.clientCerts) "optional" }}{{ $_ := set $own "client-certs" "optional" }}{{ end -}}
+{{- $_ := set $own "client-certs" (.Values.tls.clientCerts | default "required") -}}
 {{- else -}}
 {{- $_ := set $own "insecure" true -}}
 {{- end -}}
@@ -158,7 +133,10 @@ are missing too, and a pod without its group could not read its keys. The value 
 {{/* What no schema can say. */}}
 {{- define "godwit.check" -}}
 {{- include "godwit.checkMemory" . -}}
-{{- if and (hasKey .Values "enabled") (not .Values.enabled) -}}
+{{- if not (and (hasKey .Values "enabled") (hasKey .Values "minReadySeconds")) -}}
+{{- fail "enabled and minReadySeconds must have values: upgrade with --reset-then-reuse-values, because --reuse-values omits the chart's defaults" -}}
+{{- end -}}
+{{- if not .Values.enabled -}}
 {{- fail "enabled: false needs \"condition: godwit.enabled\" in the dependencies of the parent chart" -}}
 {{- end -}}
 {{- if not .Values.stateStore -}}

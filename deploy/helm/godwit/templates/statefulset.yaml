@@ -13,7 +13,7 @@ spec:
   serviceName: {{ include "godwit.headless" . }}
   # Nodes may start in any order.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 30 }}
+  minReadySeconds: {{ .Values.minReadySeconds }}
   updateStrategy:
     type: RollingUpdate
   selector:
@@ -37,7 +37,7 @@ spec:
       # A Service named godwit would become GODWIT_… variables, which are flags.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      securityContext: {{- include "godwit.podSecurityContext" . | nindent 8 }}
+      securityContext: {{- .Values.podSecurityContext | default dict | toYaml | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -70,7 +70,7 @@ spec:
         {{- range . }}
         - {{- toYaml . | nindent 10 }}
           {{- if not (hasKey . "securityContext") }}
-          securityContext: {{- include "godwit.securityContext" $ | nindent 12 }}
+          securityContext: {{- $.Values.securityContext | default dict | toYaml | nindent 12 }}
           {{- end }}
         {{- end }}
       {{- end }}
@@ -160,7 +160,7 @@ spec:
                 seconds: {{ . }}
           {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext: {{- include "godwit.securityContext" . | nindent 12 }}
+          securityContext: {{- .Values.securityContext | default dict | toYaml | nindent 12 }}
           volumeMounts:
             - {name: config, mountPath: /etc/godwit/config, readOnly: true}
             - {name: keys, mountPath: /etc/godwit/keys, readOnly: true}

@@ -16,7 +16,7 @@ spec:
   serviceAccountName: {{ include "godwit.serviceAccount" . | quote }}
   automountServiceAccountToken: false
   enableServiceLinks: false
-  securityContext: {{- include "godwit.podSecurityContext" . | nindent 4 }}
+  securityContext: {{- .Values.podSecurityContext | default dict | toYaml | nindent 4 }}
   {{- with .Values.image.pullSecrets }}
   imagePullSecrets: {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -34,7 +34,7 @@ spec:
         - --tls-cert=/etc/godwit/tls/{{ .Values.tls.cert }}
         - --tls-key=/etc/godwit/tls/{{ .Values.tls.key }}
         {{- end }}
-      securityContext: {{- include "godwit.securityContext" . | nindent 8 }}
+      securityContext: {{- .Values.securityContext | default dict | toYaml | nindent 8 }}
       resources:
         requests: {cpu: 10m, memory: 64Mi}
         limits: {memory: 64Mi}
