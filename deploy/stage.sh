@@ -49,7 +49,7 @@ install_linked() {
 }
 
 build "$target" "$prefix/bin/godwit"
-# The program prints its own pages and scripts, so a build for this machine is needed too.
+# The program prints its own completion scripts, so a build for this machine is needed too.
 host=$(go env GOHOSTOS)/$(go env GOHOSTARCH)
 program=$prefix/bin/godwit
 if [[ $target != "$host" ]]; then
@@ -59,7 +59,7 @@ fi
 
 share=$prefix/share
 mkdir -p "$share"/{bash-completion/completions,zsh/site-functions,fish/vendor_completions.d,doc/godwit}
-"$program" --help-man "$share/man/man1"
+go_for "$host" run -trimpath ./cmd/godwit/internal/manpages "$share/man/man1" "$version"
 "$program" completion-script bash >"$share/bash-completion/completions/godwit"
 "$program" completion-script zsh >"$share/zsh/site-functions/_godwit"
 "$program" completion-script fish >"$share/fish/vendor_completions.d/godwit.fish"

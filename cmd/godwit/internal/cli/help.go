@@ -18,7 +18,8 @@ const (
 	shortExamples = 3
 )
 
-const environmentHelp = "Most flags can be set as environment variables, such as GODWIT_DATA_DIR."
+// EnvironmentHelp is shown with the flags of a command.
+const EnvironmentHelp = "Most flags can be set as environment variables, such as GODWIT_DATA_DIR."
 
 // InstallHelp installs the help function and the --help and --help-all flags for root and its subcommands.
 //
@@ -42,49 +43,52 @@ func (a *App) InstallHelp(root *cobra.Command) {
 	})
 }
 
-// helpPage is a command's help text before line wrapping.
-type helpPage struct {
-	paragraphs, usage, examples []string
-	commands, flags             []helpSection
+// HelpPage is a command's help text before line wrapping.
+type HelpPage struct {
+	Paragraphs, Usage, Examples []string
+	Commands, Flags             []HelpSection
 	footer                      string
 }
 
-// helpSection is a list of commands or flags under a title.
-type helpSection struct {
-	title string
-	rows  []helpRow
+// HelpSection is a list of commands or flags under a title.
+type HelpSection struct {
+	Title string
+	Rows  []HelpRow
 }
 
-// helpRow is a command or a flag with its description.
-type helpRow struct{ name, description string }
+// HelpRow is a command or a flag with its description.
+type HelpRow struct{ Name, Description string }
+
+// FullHelp returns the page that --help-all shows for a command.
+func (a *App) FullHelp(cmd *cobra.Command) HelpPage { return pageOf(cmd, a.layoutOf(cmd), true) }
 
 // pageOf returns the help page of a command: the complete page if all is set, and otherwise the
 // short page.
-func pageOf(cmd *cobra.Command, l HelpLayout, all bool) helpPage {
-	p := helpPage{
-		paragraphs: strings.Split(cmp.Or(cmd.Long, cmd.Short+"."), "\n\n"),
-		usage:      usageOf(cmd),
-		examples:   examplesOf(cmd),
-		commands:   commandSections(cmd),
-		flags:      l.sections(cmd, func(*pflag.Flag) bool { return true }),
+func pageOf(cmd *cobra.Command, l HelpLayout, all bool) HelpPage {
+	p := HelpPage{
+		Paragraphs: strings.Split(cmp.Or(cmd.Long, cmd.Short+"."), "\n\n"),
+		Usage:      usageOf(cmd),
+		Examples:   examplesOf(cmd),
+		Commands:   commandSections(cmd),
+		Flags:      l.sections(cmd, func(*pflag.Flag) bool { return true }),
 	}
 	if cmd.HasAvailableSubCommands() {
 		p.footer = fmt.Sprintf("Run '%s COMMAND --help' for more information about a command.", cmd.CommandPath())
 	}
 	if all {
-		if len(p.flags) > 0 && cmd.HasParent() {
-			p.footer = strings.TrimSpace(p.footer + " " + environmentHelp)
+		if len(p.Flags) > 0 && cmd.HasParent() {
+			p.footer = strings.TrimSpace(p.footer + " " + EnvironmentHelp)
 		}
 		return p
 	}
 	short := p
-	short.examples = p.examples[:min(len(p.examples), shortExamples)]
-	short.flags = l.sections(cmd, l.isCommon)
+	short.Examples = p.Examples[:min(len(p.Examples), shortExamples)]
+	short.Flags = l.sections(cmd, l.isCommon)
 	if !cmd.HasParent() {
-		short.commands = withServiceCommandsNamed(p.commands)
+		short.Commands = withServiceCommandsNamed(p.Commands)
 	}
 	if len(l.Common) > 0 || short.lines() > maxLines-2 { // the footer may need two more lines
-		short.paragraphs = p.paragraphs[:1]
+		short.Paragraphs = p.Paragraphs[:1]
 	}
 	if short.text(maxWidth) != p.text(maxWidth) {
 		short.footer = strings.TrimSpace(fmt.Sprintf("Run '%s --help-all' for all flags and details.\n%s", cmd.CommandPath(), p.footer))
@@ -110,38 +114,38 @@ func examplesOf(cmd *cobra.Command) (examples []string) {
 	return examples
 }
 
-func commandSections(cmd *cobra.Command) []helpSection {
+func commandSections(cmd *cobra.Command) []HelpSection {
 	groups := helpGroups{{Title: "Commands"}}
 	if !cmd.HasParent() {
 		groups = slices.Concat(everydayCommands, serviceCommands)
 	}
-	rows := map[string]helpRow{}
-	for _, sub := range availableCommands(cmd) {
-		rows[sub.Name()] = helpRow{sub.Name(), sub.Short}
+	rows := map[string]HelpRow{}
+	for _, sub := range AvailableCommands(cmd) {
+		rows[sub.Name()] = HelpRow{sub.Name(), sub.Short}
 	}
 	return groups.sort(rows)
 }
 
 // withServiceCommandsNamed shortens the help page by replacing the sections in serviceCommands with a single section
 // that lists only the command names.
-func withServiceCommandsNamed(sections []helpSection) []helpSection {
+func withServiceCommandsNamed(sections []HelpSection) []HelpSection {
 	shortened := slices.Clone(sections)
-	named := helpSection{title: "Service and namespace commands"}
+	named := HelpSection{Title: "Service and namespace commands"}
 	for _, group := range serviceCommands {
-		shortened = slices.DeleteFunc(shortened, func(s helpSection) bool { return s.title == group.Title })
-		named.rows = append(named.rows, helpRow{group.Title + ":", strings.ReplaceAll(group.Names, " ", ", ")})
+		shortened = slices.DeleteFunc(shortened, func(s HelpSection) bool { return s.Title == group.Title })
+		named.Rows = append(named.Rows, HelpRow{group.Title + ":", strings.ReplaceAll(group.Names, " ", ", ")})
 	}
 	return append(shortened, named)
 }
 
-// availableCommands returns the subcommands shown in the help.
-func availableCommands(cmd *cobra.Command) []*cobra.Command {
+// AvailableCommands returns the subcommands shown in the help.
+func AvailableCommands(cmd *cobra.Command) []*cobra.Command {
 	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(sub *cobra.Command) bool { return !sub.IsAvailableCommand() })
 }
 
 // sections groups the flags for which shown returns true into help sections.
-func (l HelpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []helpSection {
-	rows := map[string]helpRow{}
+func (l HelpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []HelpSection {
+	rows := map[string]HelpRow{}
 	add := func(f *pflag.Flag) {
 		if !f.Hidden && !strings.HasPrefix(f.Name, "help") && shown(f) {
 			rows[f.Name] = flagRow(f)
@@ -152,7 +156,7 @@ func (l HelpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) [
 	return helpGroups(l.Groups).sort(rows)
 }
 
-func flagRow(f *pflag.Flag) helpRow {
+func flagRow(f *pflag.Flag) HelpRow {
 	name := "    --" + f.Name
 	if f.Shorthand != "" {
 		name = "-" + f.Shorthand + ", --" + f.Name
@@ -174,5 +178,5 @@ func flagRow(f *pflag.Flag) helpRow {
 	if !slices.Contains([]string{"", "0", "0s", "0B", "false", "[]"}, f.DefValue) {
 		description += " (default " + f.DefValue + ")"
 	}
-	return helpRow{name, description}
+	return HelpRow{name, description}
 }

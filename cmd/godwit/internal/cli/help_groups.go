@@ -16,8 +16,8 @@ type HelpGroup struct{ Title, Names string }
 type helpGroups []HelpGroup
 
 // sort puts rows into sections by their names, and omits empty sections.
-func (all helpGroups) sort(rows map[string]helpRow) []helpSection {
-	sections := make([]helpSection, len(all))
+func (all helpGroups) sort(rows map[string]HelpRow) []HelpSection {
+	sections := make([]HelpSection, len(all))
 	names := slices.Sorted(maps.Keys(rows))
 	slices.SortStableFunc(names, func(a, b string) int {
 		_, first := all.find(a)
@@ -26,9 +26,9 @@ func (all helpGroups) sort(rows map[string]helpRow) []helpSection {
 	})
 	for _, name := range names {
 		i, _ := all.find(name)
-		sections[i] = helpSection{all[i].Title, append(sections[i].rows, rows[name])}
+		sections[i] = HelpSection{all[i].Title, append(sections[i].Rows, rows[name])}
 	}
-	return slices.DeleteFunc(sections, func(s helpSection) bool { return s.rows == nil })
+	return slices.DeleteFunc(sections, func(s HelpSection) bool { return s.Rows == nil })
 }
 
 // find returns the index of the help group that a flag or command belongs to, and its position in that group. Exact

@@ -12,27 +12,27 @@ import (
 // longer name begins on the next line.
 const maxNameWidth = 30
 
-func (p helpPage) lines() int { return strings.Count(p.text(maxWidth), "\n") }
+func (p HelpPage) lines() int { return strings.Count(p.text(maxWidth), "\n") }
 
 // text returns the page wrapped to a width in columns.
-func (p helpPage) text(width int) string {
+func (p HelpPage) text(width int) string {
 	var blocks []string
-	for _, paragraph := range p.paragraphs {
-		if !isTable(paragraph) {
+	for _, paragraph := range p.Paragraphs {
+		if !IsTable(paragraph) {
 			paragraph = strings.Join(wrap(wordsOf(paragraph), width), "\n")
 		}
 		blocks = append(blocks, paragraph)
 	}
-	blocks = append(blocks, "Usage:\n  "+strings.Join(p.usage, "\n  "))
-	if len(p.examples) > 0 {
+	blocks = append(blocks, "Usage:\n  "+strings.Join(p.Usage, "\n  "))
+	if len(p.Examples) > 0 {
 		block := "Examples:"
-		for _, example := range p.examples {
-			block += "\n  " + wrapCommand(example, width-2)
+		for _, example := range p.Examples {
+			block += "\n  " + WrapCommand(example, width-2)
 		}
 		blocks = append(blocks, block)
 	}
-	blocks = append(blocks, tables(p.commands, width)...)
-	blocks = append(blocks, tables(p.flags, width)...)
+	blocks = append(blocks, tables(p.Commands, width)...)
+	blocks = append(blocks, tables(p.Flags, width)...)
 	var footer []string
 	for line := range strings.Lines(p.footer) {
 		footer = append(footer, wrap(strings.Fields(line), width)...)
@@ -43,37 +43,37 @@ func (p helpPage) text(width int) string {
 	return strings.Join(blocks, "\n\n") + "\n"
 }
 
-// isTable reports whether a paragraph is indented, and therefore must not be wrapped.
-func isTable(paragraph string) bool { return strings.HasPrefix(paragraph, " ") }
+// IsTable reports whether a paragraph is indented, and therefore must not be wrapped.
+func IsTable(paragraph string) bool { return strings.HasPrefix(paragraph, " ") }
 
 // tables returns a block of text for each section. All descriptions begin in the same column.
-func tables(sections []helpSection, width int) (blocks []string) {
+func tables(sections []HelpSection, width int) (blocks []string) {
 	nameWidth := 0
 	for _, s := range sections {
-		for _, r := range s.rows {
-			if n := Width(r.name); n <= min(maxNameWidth, width/3) {
+		for _, r := range s.Rows {
+			if n := Width(r.Name); n <= min(maxNameWidth, width/3) {
 				nameWidth = max(nameWidth, n)
 			}
 		}
 	}
 	indent := "\n" + strings.Repeat(" ", nameWidth+4)
 	for _, s := range sections {
-		block := s.title + ":"
-		for _, r := range s.rows {
+		block := s.Title + ":"
+		for _, r := range s.Rows {
 			gap := indent
-			if n := Width(r.name); n <= nameWidth {
+			if n := Width(r.Name); n <= nameWidth {
 				gap = strings.Repeat(" ", nameWidth-n+2)
 			}
-			block += "\n  " + r.name + gap + strings.Join(wrap(wordsOf(r.description), width-nameWidth-4), indent)
+			block += "\n  " + r.Name + gap + strings.Join(wrap(wordsOf(r.Description), width-nameWidth-4), indent)
 		}
 		blocks = append(blocks, block)
 	}
 	return blocks
 }
 
-// wrapCommand breaks a command line with backslashes, so that it can still be pasted into a shell.
+// WrapCommand breaks a command line with backslashes, so that it can still be pasted into a shell.
 // A flag stays with its value, and quoted text stays whole.
-func wrapCommand(command string, width int) string {
+func WrapCommand(command string, width int) string {
 	words := argument().FindAllString(command, -1)
 	if line := strings.Join(words, " "); Width(line) <= width {
 		return line

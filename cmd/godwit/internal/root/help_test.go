@@ -2,8 +2,6 @@ package root
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -112,34 +110,4 @@ func TestHelpFitsANarrowTerminal(t *testing.T) {
 		cmd, _, _ := root.Find([]string{name})
 		checkWidth(t, helpOf(t, cmd, "--help", 80)+helpOf(t, cmd, "--help-all", 80), 80)
 	}
-}
-
-func TestManPageOfEveryCommand(t *testing.T) {
-	speedtest.Slow(t)
-	folder := t.TempDir()
-	lookup := func(name string) (string, bool) { return "86400", name == "SOURCE_DATE_EPOCH" }
-	root := New(&cli.App{Version: "1.2.3", Lookup: lookup})
-	root.SetArgs([]string{"--help-man", folder})
-	if err := root.Execute(); err != nil {
-		t.Fatal(err)
-	}
-	forEachCommand(New(&cli.App{}), func(cmd *cobra.Command) {
-		name := strings.ReplaceAll(cmd.CommandPath(), " ", "-")
-		source, err := os.ReadFile(filepath.Join(folder, name+".1"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		page := strings.ReplaceAll(string(source), `\-`, "-")
-		parts := []string{` 1 1970-01-02 "godwit 1.2.3"`, ".SH NAME\n" + name + " - ", ".SH SYNOPSIS\n.nf\n" + cmd.CommandPath()}
-		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden && !strings.HasPrefix(f.Name, "help") {
-				parts = append(parts, "--"+f.Name)
-			}
-		})
-		for _, part := range parts {
-			if !strings.Contains(page, part) {
-				t.Errorf("%s.1 lacks %q", name, part)
-			}
-		}
-	})
 }

@@ -49,8 +49,6 @@ run it again to resume. With --detach, transfers continue in the background.`,
 	// Do not use cobra's own version flag, because its template makes the linker keep every method
 	// of the program.
 	version := root.Flags().BoolP("version", "v", false, "show the version")
-	manFolder := root.Flags().String("help-man", "", "write man pages to this `folder`")
-	root.Flag("help-man").Hidden = true
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		// In an rclone-style "copy -v A B", -v does not mean --version.
 		foreign := len(args) > 1 && slices.Contains(cli.ForeignCommands(), args[0])
@@ -60,8 +58,6 @@ run it again to resume. With --detach, transfers continue in the background.`,
 			return err
 		case len(args) > 0:
 			return a.UnknownCommand(cmd, args[0])
-		case *manFolder != "":
-			return a.WriteManPages(root, *manFolder)
 		}
 		return cmd.Help()
 	}
