@@ -77,7 +77,16 @@ func TestLinesLeaveCommentsOut(t *testing.T) {
 
 func TestYAMLNamesTheLineAndNothingOfIt(t *testing.T) {
 	for text, want := range map[string]string{
-		"a: 1\nb: [sesame\n": "line ", "a:\n\tb: sesame\n": "not tabs", "```yaml\na: sesame\n```": "line 1: found character", "a: *sesame": "not valid YAML", "a: 1\n---\nb: sesame": "more than one YAML document",
+		"a: 1\nb: [sesame\n":             "line 2",
+		"a: 1\nb: 'sesame\nc: 2\nd: 3\n": "line 2: ",
+		"a: 1\nsesame\nb: 2\n":           "line 2: ",
+		"a: 1\nb: sesame: x\n":           "line 2: ",
+		"a:\n\tb: sesame\n":              "not tabs",
+		"```yaml\na: sesame\n```":        "line 1: found character",
+		"a: 1\nb: *sesame":               "line 2: put quotes",
+		"a: 1\nb: !x{sesame":             "line 2: put quotes",
+		"a: sesame\x01":                  "not valid YAML",
+		"a: 1\n---\nb: sesame":           "more than one YAML document",
 	} {
 		if _, err := textfile.YAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "sesame") {
 			t.Errorf("%q: %v, want %s", text, err, want)

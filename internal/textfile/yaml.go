@@ -3,16 +3,11 @@ package textfile
 import (
 	"bytes"
 	"errors"
-	"io"
+	"fmt"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
-	"godwit/internal/lazyregexp"
+	"go.yaml.in/yaml/v4"
 )
-
-// parserComplaint matches the parser's error message up to the point where it quotes the input.
-var parserComplaint = lazyregexp.New(`line \d+: (?:[^"']|'.')+`)
 
 // YAML parses the only document of a YAML or JSON file. It returns nil for a file without content.
 // Errors give the line number but do not quote the line.
@@ -22,23 +17,37 @@ func YAML(content []byte) (*yaml.Node, error) {
 		return nil, err
 	}
 	text = plainSpaces(text)
-	var doc yaml.Node
-	dec := yaml.NewDecoder(bytes.NewReader(text))
-	switch err := dec.Decode(&doc); {
-	case errors.Is(err, io.EOF):
-		return nil, nil
+	var documents []yaml.Node
+	switch err := yaml.Load(text, &documents, yaml.WithAllDocuments()); {
+	case err != nil && bytes.Contains(text, []byte("\n\t")):
+		return nil, fmt.Errorf("%w; indent with spaces, not tabs", syntaxError(err, text))
 	case err != nil:
-		message := "file is not valid YAML"
-		if where := parserComplaint().FindString(strings.Replace(err.Error(), "yaml: found", "line 1: found", 1)); where != "" {
-			message += ": " + strings.TrimSpace(where)
-		}
-		if bytes.Contains(text, []byte("\n\t")) {
-			message += "; indent with spaces, not tabs"
-		}
-		return nil, errors.New(message)
-	}
-	if err := dec.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
+		return nil, syntaxError(err, text)
+	case len(documents) > 1:
 		return nil, errors.New("file contains more than one YAML document")
+	case len(documents) == 0:
+		return nil, nil
 	}
-	return doc.Content[0], nil
+	return documents[0].Content[0], nil
+}
+
+// syntaxError converts the parser's error for text.
+func syntaxError(err error, text []byte) error {
+	const invalid = "file is not valid YAML"
+	e, ok := errors.AsType[*yaml.LoadError](err)
+	if !ok || e.Mark.Line == 0 {
+		return errors.New(invalid)
+	}
+	line := min(e.Mark.Line, bytes.Count(text, []byte("\n"))+1) // the end of the file is on a line of its own
+	cause := e.Message
+	switch start := e.ContextMark.Line; {
+	case e.Stage == yaml.ComposerStage, strings.Contains(cause, "YAML tag"): // these quote what may be a password
+		cause = "put quotes around a value that starts with * or !"
+	case start == 0 || start == line:
+	case e.Stage == yaml.ScannerStage: // an unclosed quote or a missing colon is noticed only later
+		line = start
+	default:
+		cause += fmt.Sprintf(" %s from line %d", e.ContextMsg, start)
+	}
+	return fmt.Errorf("%s: line %d: %s", invalid, line, cause)
 }

@@ -19,7 +19,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"godwit/node/api/openapi"
 	"godwit/node/config"

@@ -17,7 +17,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"godwit/internal/speedtest"
 	"godwit/node/api/openapi"

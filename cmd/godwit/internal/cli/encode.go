@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 )
@@ -70,29 +70,20 @@ func isTerminalControl(r rune) bool {
 // only the style changes.
 func asYAML(doc []byte) ([]byte, error) {
 	var root yaml.Node
-	if err := yaml.Unmarshal(escapeHidden(doc), &root); err != nil {
+	if err := yaml.Load(escapeHidden(doc), &root); err != nil {
 		return nil, err
 	}
 	blockStyle(&root)
-	text, err := yaml.Marshal(&root)
+	text, err := yaml.Dump(&root, yaml.WithV3Defaults(), yaml.WithLineWidth(-1), yaml.WithQuotePreference(yaml.QuoteDouble))
 	return escapeHidden(text), err
 }
 
 func blockStyle(n *yaml.Node) {
 	n.Style = 0
-	isString := n.Kind == yaml.ScalarNode && n.Tag == "!!str"
-	if isString && (n.Value == "" || looksTyped(n.Value) || strings.ContainsFunc(n.Value, isTerminalControl)) {
-		n.Style = yaml.DoubleQuotedStyle
+	if strings.ContainsFunc(n.Value, isTerminalControl) {
+		n.Style = yaml.DoubleQuotedStyle // the only style that has escapes
 	}
 	for _, child := range n.Content {
 		blockStyle(child)
 	}
-}
-
-// looksTyped reports whether a plain YAML scalar would not be read back as a string.
-func looksTyped(s string) bool {
-	var v any
-	err := yaml.Unmarshal([]byte(s), &v)
-	_, isString := v.(string)
-	return err != nil || !isString
 }

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	pb "godwit/protos/godwit/v1"
@@ -49,6 +50,28 @@ func TestJSONIsWhatTheAPISays(t *testing.T) {
 	if hidden := strings.IndexFunc(string(text)+CompactJSON(sample()), isTerminalControl); hidden >= 0 || got["cancelReason"] != hiddenText {
 		t.Errorf("%q, a hidden character at %d:\n%s", got["cancelReason"], hidden, text)
 	}
+}
+
+func FuzzYAMLKeepsStrings(f *testing.F) {
+	for _, s := range []string{
+		"", "1", "012", "0o7", "1e3", "true", "null", "~", "<<", "2026-01-02", "a: b", "[a]", "- a", "# a", "a #b", "*a", " a ",
+		"'", `"`, "\n", "a\n", " a\nb", "\na\n\n", "a \nb", "\ta\nb", "a\u2028b", "\ufeffa", "---", hiddenText,
+	} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		if !utf8.ValidString(s) || strings.ContainsAny(s, "\ufffe\uffff") || len(s) > 100 {
+			return
+		}
+		text, err := asYAML(encode(&pb.Transfer{Labels: map[string]string{s: s}}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got struct{ Labels map[any]any }
+		if err := yaml.Load(text, &got); err != nil || got.Labels[s] != s {
+			t.Errorf("the label %q is read back as %#v, %v", s, got.Labels, err)
+		}
+	})
 }
 
 // The YAML output has the same content as the JSON output.
