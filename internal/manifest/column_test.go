@@ -92,7 +92,7 @@ func TestBadLineOfJSONLines(t *testing.T) {
 	const good, bad = `{"url": "http://h/a"}` + "\n", `{"url": "http://h/b", "width": NaN}` + "\n"
 	checkOptions(t, Options{}, good+"\n"+bad+good, "http://h/a, http://h/a !3")
 	checkOptions(t, Options{}, bad+bad+good, "http://h/a !1 !2")
-	checkOptions(t, Options{}, "\n// a comment\n"+good+bad, "http://h/a !4")
+	checkOptions(t, Options{}, "\n\n"+good+bad, "http://h/a !4")
 	checkOptions(t, Options{URLColumn: "url"}, good+`{"url": "http://h/`, "http://h/a !2")
 	for _, column := range []string{"", "url"} {
 		for _, first := range []string{"WARNING: slow", `/a"}`, `http://h/c"}`, "[1", "[INFO] start"} {

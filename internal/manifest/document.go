@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // looksLikePrefetchList reports whether text is the XML document that a Windows ContentPrefetcher fetches from its
@@ -42,29 +43,13 @@ func looksLikeHTML(text []byte) bool {
 	return bytes.HasPrefix(head, []byte("<!doctype html")) || bytes.HasPrefix(head, []byte("<html"))
 }
 
-// withoutComments strips the leading comment lines and the code fence around a document.
-func withoutComments(text []byte) []byte {
-	for {
-		line, rest, _ := bytes.Cut(bytes.TrimSpace(text), []byte("\n"))
-		if !bytes.HasPrefix(line, []byte("//")) && !bytes.HasPrefix(line, []byte("```")) {
-			return bytes.TrimSuffix(bytes.TrimSpace(text), []byte("```"))
-		}
-		text = rest
-	}
-}
-
 // listMembers are the JSON keys that may hold the array of files, in order of preference.
 var listMembers = []string{"files", "urls", "items", "entries"}
 
-// ckanURLs is the field that lists a data set's files in a CKAN API response. The "result.url" field is not used
-// because it points to a home page.
-const ckanURLs = "result.resources.url"
-
 // parseJSON parses an array of URLs or objects, optionally wrapped in an object, or a sequence of objects as in JSON
 // Lines.
-func (b *builder) parseJSON(whole []byte) error {
-	text := withoutComments(whole)
-	above, _, _ := bytes.Cut(whole, text)
+func (b *builder) parseJSON(text []byte) error {
+	text = bytes.TrimRightFunc(text, unicode.IsSpace)
 	list, errorOffset := splitDocuments(text)
 	unit := "entry"
 	damaged := errorOffset >= 0 && (looksLikeJSONLines(text) || beginsWithObjects(text)) // for example, Python writes NaN
@@ -72,9 +57,9 @@ func (b *builder) parseJSON(whole []byte) error {
 	switch {
 	case damaged:
 		unit = "line"
-		list = slices.AppendSeq(make([][]byte, bytes.Count(above, []byte("\n"))), bytes.Lines(text))
+		list = slices.Collect(bytes.Lines(text))
 	case errorOffset >= 0:
-		return fmt.Errorf("cannot parse JSON: invalid syntax on line %d", bytes.Count(whole[:len(above)+errorOffset], []byte("\n"))+1)
+		return fmt.Errorf("cannot parse JSON: invalid syntax on line %d", bytes.Count(text[:errorOffset], newline)+1)
 	case len(list) == 1:
 		var err error
 		if list, algorithm, err = b.findList(list[0]); err != nil {
@@ -114,6 +99,7 @@ func entryMembers(entry []byte) []jsonMember {
 
 // looksLikeJSONLines reports whether text has several lines and the first or second looks like a JSON object.
 func looksLikeJSONLines(text []byte) bool {
+	text = bytes.TrimSpace(text)
 	lines := bytes.SplitN(text, []byte("\n"), 3)
 	return len(lines) > 1 && text[0] == '{' && slices.ContainsFunc(lines[:2], func(line []byte) bool {
 		return bytes.HasPrefix(line, []byte("{")) && bytes.HasSuffix(bytes.TrimSpace(line), []byte("}"))
@@ -171,14 +157,7 @@ func (b *builder) findList(document []byte) (list [][]byte, algorithm []field, e
 	if chosen != "" {
 		return [][]byte{document}, nil, nil
 	}
-	fields := b.flatten(members)
-	if slices.ContainsFunc(fields, func(f field) bool { return f.label == ckanURLs && isSource(f.value) }) {
-		b.options.URLColumn = ckanURLs
-		clear(b.names) // cached before URLColumn was set
-	} else {
-		err = b.checkOnlyEntry(fields, bytes.Contains(document, []byte("\n")))
-	}
-	return [][]byte{document}, nil, err
+	return [][]byte{document}, nil, b.checkOnlyEntry(b.flatten(members), bytes.Contains(document, newline))
 }
 
 // readOuter examines the other members of the JSON object that contains the list of files. It returns those that name
@@ -208,7 +187,7 @@ func (b *builder) checkOnlyEntry(fields []field, indented bool) error {
 		}
 	}
 	sources := b.usualSources(fields)
-	hasOwnURL := len(sources) > 0 && fields[sources[0]].item == ""
+	hasOwnURL := slices.ContainsFunc(sources, func(i int) bool { return fields[i].item == "" })
 	switch {
 	case nested != "" && (hasOwnURL || indented):
 		return fmt.Errorf(`JSON has no "files" list; select the URL field, for example with --url-column %.60q`, nested)

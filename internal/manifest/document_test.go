@@ -40,7 +40,7 @@ func TestOnlyObjectIsReadAlikeOnOneLine(t *testing.T) {
 		`{"name": "A", "url": "http://h/a", "hash": "MD5HEX", "size": 7}, {"name": "B", "url": "http://h/b", "hash": "", "size": null}]}}`
 	for text, want := range map[string]string{
 		release: "error",
-		dataSet: "http://h/a md5:MD5HEX 7, http://h/b",
+		dataSet: "error",
 		`{"result": {"url": "http://h/a", "resources": []}}`:        "http://h/a",
 		`{"url": "http://h/a", "tags": ["x"]}`:                      "http://h/a",
 		`{"download_url": "http://h/a", "size": 7}`:                 "http://h/a 7",
@@ -58,6 +58,7 @@ func TestOnlyObjectIsReadAlikeOnOneLine(t *testing.T) {
 		t.Errorf("got %v, want the field to choose", err)
 	}
 	checkOptions(t, Options{URLColumn: "assets.download_url"}, release, "http://h/a")
+	checkOptions(t, Options{URLColumn: "result.resources.url"}, dataSet, "http://h/a md5:MD5HEX 7, http://h/b")
 	checkOptions(t, Options{URLColumn: "url"}, release, "http://h/1")
 	checkList(t, `{"data": [{"url": "http://h/a"}, {"url": "http://h/b"}]}`, "http://h/a, http://h/b")
 }

@@ -235,7 +235,7 @@ func TestFormsOfJSON(t *testing.T) {
 	for _, text := range []string{
 		`{"url": "http://h/a", "size": "7"}` + "\n" + `{"url": "s3://b/c"}`,
 		`{"url": "http://h/", "urls": [{"url": "http://h/a", "size": 7}, "s3://b/c"]}`,
-		"// exported\n```json\n" + `[{"url": "http://h/a", "size": 7}, "s3://b/c"]` + "\n```\n",
+		"\n  " + `[{"url": "http://h/a", "size": 7}, "s3://b/c"]` + "\n\n",
 	} {
 		checkList(t, text, "http://h/a 7, s3://b/c")
 	}

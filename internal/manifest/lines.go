@@ -210,7 +210,7 @@ func isBlank(r rune) bool {
 }
 
 func isComment(trimmed string) bool {
-	return strings.Trim(trimmed, ",;\t ") == "" || strings.HasPrefix(trimmed, "#") || strings.HasPrefix(trimmed, "```")
+	return strings.Trim(trimmed, ",;\t ") == "" || strings.HasPrefix(trimmed, "#")
 }
 
 func (p *lineParser) line(n int, text string) error {

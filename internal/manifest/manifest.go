@@ -94,7 +94,7 @@ func Parse(saved []byte, o Options) (List, error) {
 		err = b.parseMetalink(text)
 	case looksLikePrefetchList(text):
 		err = b.parsePrefetchList(text)
-	case looksLikeJSON(withoutComments(text)):
+	case looksLikeJSON(text):
 		err = b.parseJSON(text)
 	case looksLikeHTML(text):
 		err = errors.New("list is a web page; to download the files on an index page, use get -r")
