@@ -5,6 +5,7 @@ package main
 import (
 	_ "embed"
 
+	_ "godwit/cmd/godwit/internal/firstgc" // postpones the first garbage collection
 	"godwit/cmd/godwit/internal/root"
 )
 

@@ -14,8 +14,7 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// TestInitializationAllocatesLittle keeps the first garbage collection from starting before main has postponed it,
-// which adds a tenth to the CPU time of a small download.
+// TestInitializationAllocatesLittle limits the work that every command does before it starts.
 func TestInitializationAllocatesLittle(t *testing.T) {
 	if speedtest.Race {
 		t.Skip("the race detector enlarges allocations")

@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"unsafe"
@@ -28,7 +27,6 @@ func init() {
 // Main prepares the process, runs its command line, and exits.
 func Main() {
 	hideSecrets()
-	postponeCollection()
 	limitHeap()
 	addProcessors()
 	preloadCertificates(os.Args[1:])
@@ -54,19 +52,6 @@ func hideSecrets() {
 		os.Args[i] = strings.Clone(original)
 		copy(unsafe.Slice(unsafe.StringData(original), len(original)), shown+strings.Repeat(" ", len(original)))
 	}
-}
-
-// postponeCollection raises the threshold for the first garbage collection from 4 to 16 MiB. Most commands exit before
-// reaching it.
-func postponeCollection() {
-	const postponed = 400
-	usual := debug.SetGCPercent(postponed)
-	first := new(*byte) // unreachable immediately, so the first collection runs the cleanup
-	runtime.AddCleanup(first, func(percent int) {
-		if chosen := debug.SetGCPercent(percent); chosen != postponed {
-			debug.SetGCPercent(chosen) // the command set its own value in the meantime
-		}
-	}, usual)
 }
 
 // addProcessors doubles GOMAXPROCS on machines with one or two CPUs. A goroutine in fsync keeps its processor until the
