@@ -29,6 +29,7 @@ func (n *Node) openAPI() error {
 		Engine:        n.engine,
 		Cluster:       &deadNodes{storeCheck: &storeCheck{engine: n.engine, node: n}},
 		StoreError:    n.storeError,
+		CheckOptions:  n.checkOptions,
 		Sets:          n.engine,
 		Syncs:         &n.engine.syncs,
 		Places:        n.backendsOf,

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect/v2/connecthttp"
 	"connectrpc.com/connect/v2/connectproto"
 	"connectrpc.com/grpcreflect/v2"
+	"google.golang.org/protobuf/proto"
 
 	"godwit/node/api/apigate"
 	"godwit/node/api/audit"
@@ -84,6 +85,8 @@ type Config struct {
 	// StoreError returns why a recent state store request failed, or "". If it is nil, errors during a store outage are
 	// returned unchanged.
 	StoreError func() string
+	// CheckOptions returns an error if some node would ignore an option of a request. It may be nil.
+	CheckOptions func(proto.Message) error
 	// Traces stores the trace context of the create call in each transfer's record.
 	Traces bool
 	// RetryFor is the default retry duration for transfers and syncs that specify neither a duration nor a retry count.
@@ -171,7 +174,7 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 	service := func(name string, register func(*connect.Server)) {
 		services = append(services, name)
 		serve("/"+name+"/", func() http.Handler {
-			server := connect.NewServer(interceptor{svc, cfg.Called, cfg.StoreError}.wrap, apigate.Intercept)
+			server := connect.NewServer(interceptor{svc, cfg.Called, cfg.StoreError}.wrap, apigate.Interceptor{CheckOptions: cfg.CheckOptions}.Wrap)
 			register(server)
 			rpc := mount(server,
 				connecthttp.WithCodecs(connectproto.NewBinaryCodec(), translate.JSONCodec{}),

@@ -7,6 +7,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // TestCallsAreTimed checks that calls that reach a method are counted by method name and code.
@@ -25,5 +30,21 @@ func TestCallsAreTimed(t *testing.T) {
 	}
 	if want := []string{"GetTransfer invalid_argument"}; !slices.Equal(told, want) {
 		t.Errorf("%q, want %q", told, want)
+	}
+}
+
+func TestRefusedOptionStopsTheCall(t *testing.T) {
+	a := startAPI(t, func(cfg *Config) {
+		cfg.CheckOptions = func(request proto.Message) error {
+			if request.(*pb.GetTransferRequest).GetId() == "new" {
+				return errcode.Errorf(errcode.NodeOutdated, "a node lacks the option")
+			}
+			return nil
+		}
+	})
+	for id, want := range map[string]errcode.Code{"new": errcode.NodeOutdated, "old": errcode.NotFound} {
+		if _, body := a.post(t, "GetTransfer", `{"id":"`+id+`"}`); !strings.Contains(body, string(want)) {
+			t.Errorf("%s: the response is %s, want the code %s", id, body, want)
+		}
 	}
 }

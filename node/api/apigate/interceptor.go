@@ -10,14 +10,20 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Intercept is a [connect.ServerInterceptor] for the steps that need decoded messages: it hands over the request that
-// [Budget.ReadBody] decoded, authorizes the action of BulkTransfers, and reports the affected records to the audit log.
-func Intercept(next connect.ServerFunc) connect.ServerFunc {
+// Interceptor performs the steps that need decoded messages: it hands over the request that [Budget.ReadBody] decoded,
+// authorizes the action of BulkTransfers, checks the options, and reports the affected records to the audit log.
+type Interceptor struct {
+	// CheckOptions returns an error if the cluster cannot serve an option of a request. It may be nil.
+	CheckOptions func(proto.Message) error
+}
+
+// Wrap is a [connect.ServerInterceptor].
+func (i Interceptor) Wrap(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		if spec.StreamType == connect.StreamTypeClient {
 			return next(ctx, spec, stream)
 		}
-		call := decodedCall{ServerStream: stream, ctx: ctx, event: audit.From(ctx), unary: spec.StreamType == connect.StreamTypeUnary}
+		call := decodedCall{Interceptor: i, ServerStream: stream, ctx: ctx, event: audit.From(ctx), unary: spec.StreamType == connect.StreamTypeUnary}
 		if call.unary && routeRules[RouteOf(spec.Procedure)].audit == "" {
 			call.event = nil
 		}
@@ -30,6 +36,7 @@ type decodedKey struct{}
 
 // decodedCall is the stream of a call whose only request is already decoded.
 type decodedCall struct {
+	Interceptor
 	connect.ServerStream
 	ctx   context.Context
 	event *audit.Event
@@ -49,7 +56,10 @@ func (c decodedCall) Receive(message any) error {
 			return err
 		}
 	}
-	return nil
+	if c.CheckOptions == nil {
+		return nil
+	}
+	return c.CheckOptions(request)
 }
 
 // Send implements [connect.ServerStream].

@@ -97,7 +97,7 @@ func CheckRequest(next http.Handler) http.Handler {
 // counts against the budget until next returns.
 //
 // The protocol handler would copy the body, and cannot report decoding errors in the API's format. So next receives
-// no body, and [Intercept] hands the decoded message to the method.
+// no body, and [Interceptor] hands the decoded message to the method.
 func (b *Budget) ReadBody(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		method := methodOf(r.URL.Path)
