@@ -81,14 +81,17 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	if err != nil {
 		return nil, err
 	}
-	clusterID, err := record.OpenCluster(ctx, cfg.Records)
+	cluster, err := record.CheckCluster(ctx, cfg.Records)
+	if err == nil && cluster.GetFormat() < record.Format {
+		err = record.RaiseFormat(ctx, cfg.Records)
+	}
 	if err != nil {
 		return nil, err
 	}
 	s := newSystem(cfg)
-	s.lease.ClusterID = clusterID
+	s.lease.ClusterID = cluster.GetId()
 	if cfg.StoreOverNetwork {
-		s.intake.ClusterID = clusterID
+		s.intake.ClusterID = cluster.GetId()
 	}
 	s.recovery.loadCheckpoints(ctx, cfg.Logger)
 	if err := s.spawn(); err != nil {

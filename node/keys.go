@@ -106,8 +106,7 @@ func (m *member) checkKeys(ctx context.Context, sealer *secret.Sealer) error {
 // sharesKeys reports whether this node and the sender of a Hello can decrypt each other's secrets.
 func (n *Node) sharesKeys(hello *clusterpb.Hello) bool {
 	text, err := n.sealer.Open(helloName, hello.GetSealed())
-	ours := n.sealer.SealingKey()
-	theyOpen := ours == secret.KeyID(hello.GetSealed()) || slices.Contains(hello.GetKeys(), ours)
+	theyOpen := slices.Contains(hello.GetKeys(), n.sealer.SealingKey())
 	return err == nil && string(text) == helloText && theyOpen
 }
 

@@ -37,6 +37,7 @@ import (
 	"godwit/node/internal/telemetry"
 	"godwit/node/secret"
 	"godwit/node/statestore"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
@@ -540,11 +541,13 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 		check = statestore.CheckReadable
 	}
 	err = n.awaitStore(ctx, func() error {
+		var stored *recordpb.Cluster
 		if err = check(ctx, n.records); err == nil {
-			clusterID, err = record.CheckCluster(ctx, n.records)
+			stored, err = record.CheckCluster(ctx, n.records)
+			clusterID = stored.GetId()
 		}
 		if err == nil && !n.role.foreground { // CLI commands load only their own records
-			err = record.CheckFormat(ctx, n.records)
+			err = record.CheckFormat(stored)
 		}
 		if err == nil {
 			err = n.checkKeys(ctx)

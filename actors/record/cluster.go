@@ -15,27 +15,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CheckCluster returns the cluster ID, creating the cluster record if the store is new. It rejects a store that has a
-// different number of shards or is being restored.
-func CheckCluster(ctx context.Context, store storage.RecordStore) (string, error) {
-	c, err := checkCluster(ctx, store)
-	return c.GetId(), err
-}
-
-// OpenCluster is like CheckCluster, but for a node that is about to write records. It raises the store's format.
-func OpenCluster(ctx context.Context, store storage.RecordStore) (string, error) {
-	c, err := checkCluster(ctx, store)
-	if err != nil || c.GetFormat() >= Format {
-		return c.GetId(), err
-	}
-	// A full store must still open, so that users can remove jobs. The next start tries again.
-	if err := raiseFormat(ctx, store); err != nil && storage.KindOf(err) != storage.ErrFull {
-		return "", backend.StoreError(err)
-	}
-	return c.GetId(), nil
-}
-
-func checkCluster(ctx context.Context, store storage.RecordStore) (*recordpb.Cluster, error) {
+// CheckCluster returns the cluster record, creating it if the store is new. It rejects a store that has a different
+// number of shards or is being restored.
+func CheckCluster(ctx context.Context, store storage.RecordStore) (*recordpb.Cluster, error) {
 	rec, err := store.Get(ctx, ClusterKey)
 	if storage.KindOf(err) == storage.ErrNotFound {
 		rec.Body, err = createCluster(ctx, store)

@@ -3,6 +3,7 @@ package record
 import (
 	"context"
 
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -20,30 +21,30 @@ const (
 	LastRelease = "0.10.0"
 )
 
-// CheckFormat returns an error if the state store may have records in a format that this version cannot read.
-func CheckFormat(ctx context.Context, store storage.RecordStore) error {
-	cluster, _, err := readCluster(ctx, store)
-	if err != nil {
-		return backend.StoreError(err)
+// CheckFormat returns an error if the cluster may have records in a format that this version cannot read.
+func CheckFormat(cluster *recordpb.Cluster) error {
+	if cluster.GetFormat() <= NewestFormat {
+		return nil
 	}
-	if cluster.GetFormat() > NewestFormat {
-		return errcode.Errorf(errcode.NodeOutdated,
-			"state store uses record format %d, but this version of godwit supports only up to %d: upgrade this node, "+
-				"or restore a backup that this version can read", cluster.GetFormat(), NewestFormat)
-	}
-	return nil
+	return errcode.Errorf(errcode.NodeOutdated,
+		"state store uses record format %d, but this version of godwit supports only up to %d: upgrade this node, "+
+			"or restore a backup that this version can read", cluster.GetFormat(), NewestFormat)
 }
 
-// raiseFormat sets the format in the cluster record to at least [Format], so that programs that cannot read the records
-// refuse to start.
-func raiseFormat(ctx context.Context, store storage.RecordStore) error {
+// RaiseFormat sets the format in the cluster record to at least [Format], so that programs that cannot read the records
+// refuse to start. A node calls it before it writes any record. Its errors are *errcode.Error.
+func RaiseFormat(ctx context.Context, store storage.RecordStore) (err error) {
+	defer backend.Convert(&err)
 	for {
 		cluster, version, err := readCluster(ctx, store)
 		if err != nil || cluster.GetFormat() >= Format {
 			return err
 		}
 		cluster.Format = Format
-		if err := writeCluster(ctx, store, cluster, version); !isWriteConflict(err) {
+		switch err := writeCluster(ctx, store, cluster, version); {
+		case storage.KindOf(err) == storage.ErrFull:
+			return nil // users must be able to remove jobs; the next start tries again
+		case !isWriteConflict(err):
 			return err
 		}
 	}

@@ -42,28 +42,29 @@ func TestFormatOfTheStore(t *testing.T) {
 		{NewestFormat + 1, NewestFormat + 1, true},
 	} {
 		store := storagetest.NewMemory()
-		body, _ := proto.Marshal(&recordpb.Cluster{Id: "c1", Shards: Shards, Format: tc.stored})
+		cluster := &recordpb.Cluster{Id: "c1", Shards: Shards, Format: tc.stored}
+		body, _ := proto.Marshal(cluster)
 		if _, err := store.Create(t.Context(), ClusterKey, body); err != nil {
 			t.Fatal(err)
 		}
-		if err := CheckFormat(t.Context(), store); errcode.Has(err, errcode.NodeOutdated) != tc.refused {
+		if err := CheckFormat(cluster); errcode.Has(err, errcode.NodeOutdated) != tc.refused {
 			t.Errorf("format %d: CheckFormat = %v, want a refusal: %t", tc.stored, err, tc.refused)
 		}
-		if got := formatAfterOpening(t, store); got != tc.want {
-			t.Errorf("a store of format %d has format %d after it was opened, want %d", tc.stored, got, tc.want)
+		if err := RaiseFormat(t.Context(), store); err != nil {
+			t.Fatal(err)
+		}
+		if got := formatOf(t, store); got != tc.want {
+			t.Errorf("a store of format %d has format %d after it was raised, want %d", tc.stored, got, tc.want)
 		}
 	}
-	if got := formatAfterOpening(t, storagetest.NewMemory()); got != Format {
+	if got := formatOf(t, storagetest.NewMemory()); got != Format {
 		t.Errorf("a new store has format %d, want %d", got, Format)
 	}
 }
 
-func formatAfterOpening(t *testing.T, store storage.RecordStore) uint32 {
+func formatOf(t *testing.T, store storage.RecordStore) uint32 {
 	t.Helper()
-	if id, err := OpenCluster(t.Context(), store); err != nil || id == "" {
-		t.Fatalf("OpenCluster = %q, %v", id, err)
-	}
-	cluster, _, err := readCluster(t.Context(), store)
+	cluster, err := CheckCluster(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}

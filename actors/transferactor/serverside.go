@@ -13,7 +13,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/request"
 )
 
 // This file implements the effects for a server-side copy.
@@ -115,10 +114,7 @@ func hasOtherVersion(ctx context.Context, to *filecopy.Target) bool {
 		return false
 	}
 	there, err := to.Backend.Stat(ctx, to.At)
-	if errcode.IsMissing(err) {
-		return to.ReplaceETag != request.NoObject
-	}
-	return err == nil && there.ETag != to.ReplaceETag
+	return errcode.IsMissing(err) || (err == nil && there.ETag != to.ReplaceETag)
 }
 
 func copyFailed(err error) transfer.CopyFailed {

@@ -67,8 +67,8 @@ func TestCopyComesBack(t *testing.T) {
 		for key, old := range before {
 			compareRestored(t, key, old, after[key])
 		}
-		if id, err := record.CheckCluster(t.Context(), target); err != nil || id != "c1" {
-			t.Errorf("seed %d: %q, %v", seed, id, err)
+		if cluster, err := record.CheckCluster(t.Context(), target); err != nil || cluster.GetId() != "c1" {
+			t.Errorf("seed %d: %v, %v", seed, cluster, err)
 		}
 	}
 }

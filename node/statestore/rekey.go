@@ -206,11 +206,8 @@ func leasesWithOtherKey(ctx context.Context, records storage.RecordStore, key st
 func checkUnchanged(before, now map[string]*recordpb.Lease) error {
 	var running []string
 	for _, node := range slices.Sorted(maps.Keys(now)) {
-		switch lease := now[node]; {
-		case lease.GetIncarnation() == before[node].GetIncarnation() && lease.GetRenewals() == before[node].GetRenewals():
-		case lease.GetSealingKey() == "":
-			running = append(running, fmt.Sprintf("node %s must be upgraded: version %s does not support multiple keys", node, lease.GetVersion()))
-		default:
+		lease := now[node]
+		if lease.GetIncarnation() != before[node].GetIncarnation() || lease.GetRenewals() != before[node].GetRenewals() {
 			running = append(running, fmt.Sprintf("node %s encrypts with key %s", node, lease.GetSealingKey()))
 		}
 	}

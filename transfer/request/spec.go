@@ -317,9 +317,6 @@ func (s *Spec) Piped() bool {
 	return s.Outgoing.Spooled && strings.HasSuffix(s.Source.URL(), PipeSuffix)
 }
 
-// NoObject is a ReplaceETag value that requires the destination not to exist.
-const NoObject = "-"
-
 // KeepsAttributes reports whether all attributes of the source object must be copied because the source is
 // removed afterwards.
 func (s *Spec) KeepsAttributes() bool {

@@ -9,6 +9,11 @@ import (
 
 // Transfer fills in what the stored state of a transfer lacks.
 func Transfer(s *transfer.State) {
+	// Release 0.5.0 requires a free name by allowing to replace only the version "-".
+	if s.Spec.ReplaceETag == "-" {
+		s.Spec.ReplaceETag = ""
+		s.Spec.IfExists = request.IfExistsFail
+	}
 	if s.Phase.Terminal() {
 		return
 	}

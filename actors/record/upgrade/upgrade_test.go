@@ -45,6 +45,14 @@ func TestTransfer(t *testing.T) {
 			s.Outages = 1
 			s.Phase = transfer.PhaseCompleted
 		}},
+		"name that must be free": {func(s *state) {
+			s.Spec.ReplaceETag = "-"
+			s.Spec.IfExists = request.IfExistsOverwrite
+		}, func(s *state) {
+			s.Spec.ReplaceETag = ""
+			s.Spec.IfExists = request.IfExistsFail
+		}},
+		"version to replace": {stored: func(s *state) { s.Spec.ReplaceETag = "v1" }},
 		"remote time without metadata": {func(s *state) {
 			modified(s)
 			s.Spec.RemoteTime = true
@@ -283,7 +291,9 @@ func TestWarmSet(t *testing.T) {
 	versions := []warm.Version{{Time: morning}, {Time: morning}}
 	versions[1].Validator.Date = noon
 	WarmSet(&warm.State{Items: []warm.Item{{Versions: versions}}})
-	if a, b := versions[0].Validator.Date, versions[1].Validator.Date; !a.Equal(morning) || !b.Equal(noon) {
+	a := versions[0].Validator.Date
+	b := versions[1].Validator.Date
+	if !a.Equal(morning) || !b.Equal(noon) {
 		t.Errorf("the dates are %v and %v, want %v and %v", a, b, morning, noon)
 	}
 }

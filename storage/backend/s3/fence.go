@@ -9,7 +9,6 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/transfer/request"
 )
 
 // errOtherVersion is the cause reported when the object is not at the version that a write was meant to replace.
@@ -44,8 +43,7 @@ func (s *Backend) checkReplaceable(ctx context.Context, op, name string, opts ba
 	switch {
 	case errors.Is(err, backend.ErrNotPermitted):
 		return nil
-	case errors.Is(err, storage.ErrNotFound):
-		there.ETag = request.NoObject
+	case errors.Is(err, storage.ErrNotFound): // its ETag is "", which matches no version
 	case err != nil:
 		return err
 	case !opts.Replace:
@@ -70,7 +68,7 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 	}
 	unconditional := opts
 	unconditional.ReplaceETag = ""
-	if _, known := s.noIfMatch.Load(op); known || opts.ReplaceETag == "" || opts.ReplaceETag == request.NoObject {
+	if _, known := s.noIfMatch.Load(op); known || opts.ReplaceETag == "" {
 		return write(unconditional)
 	}
 	etag, err = write(opts)

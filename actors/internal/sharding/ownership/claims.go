@@ -9,8 +9,8 @@ import (
 
 // Claims decides which records a node may write. Normally a shard's owner may write all of its records, regardless of
 // who wrote them last. The exception is a record whose last writer does not use the ownership table. That writer is
-// either a CLI command working on a data folder, which may share the state store with a server, or a node running the
-// first release. It keeps its records until it releases them or exits.
+// a CLI command working on a data folder, which may share the state store with a server. It keeps its records until it
+// releases them or exits.
 type Claims struct {
 	// Node is the name of this node. Alone is true if the node is not part of a cluster.
 	Node  string
