@@ -144,7 +144,7 @@ func TestUpgradeAndDowngrade_Long(t *testing.T) {
 		id := fmt.Sprintf("job%d", len(ids))
 		ids = append(ids, id)
 		v.run(n, "cp", v.url("source/large"), v.url(id), "--id", id, "--completion-group", "all", "--limit-rate", "32K", "--detach")
-		v.run(n, "sync", "create", id, v.url("source/"), v.url(id+"-mirror/"), "--limit-rate", "32K")
+		v.run(n, "sync", "create", id, v.url("source/"), v.url(id+"-mirror/"), "--limit-rate", "512K") // about 30 s
 		v.run(n, "sync", "run", id, "--detach")
 	}
 	submit(first)
@@ -162,7 +162,7 @@ func TestUpgradeAndDowngrade_Long(t *testing.T) {
 	v.run(first, "completion", "enable", "all")
 	for _, id := range ids {
 		v.run(first, "transfer", "set", id, "--limit-rate", "1G")
-		v.run(first, "sync", "set", id, "--limit-rate", "1G")
+		v.run(first, "sync", "set", id, "--limit-rate", "1G") // for the next run, which compares the new file
 	}
 	v.run(first, "completion", "wait", "all")
 	for _, id := range ids {
