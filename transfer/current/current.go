@@ -6,7 +6,8 @@
 // copy. When in doubt, the file is therefore copied again, unless the [Strictness] rules out another copy.
 //
 // [Compare] does no I/O. It returns either a final [Status] (Unchanged, Different or Unproven) or one that
-// requests more information. The caller fetches it and calls Compare again.
+// requests more information. The caller fetches it and calls Compare again. [Decide] works in the same way, and uses such
+// comparisons to choose between creating, joining, resuming, keeping and refusing.
 package current
 
 import (
@@ -51,6 +52,8 @@ type Destination struct {
 	// ETag changes whenever the content changes, and may also change at other times. Token identifies the transfer that
 	// wrote the content, or is "" if unknown.
 	ETag, Token string
+	// Rewritten is set if another program may have written to the file since that transfer.
+	Rewritten bool
 	// Checksums are the known digests of the content.
 	Checksums []content.Checksum
 }
@@ -112,6 +115,9 @@ type Policy struct {
 	// TrustHidden assumes that a destination that cannot be read (see [Destination.Hidden]) still
 	// holds the remembered content.
 	TrustHidden bool
+	// WantsProof is for a caller that keeps the destination unless it is Different. The source is then asked even if no
+	// response could prove that it is unchanged.
+	WantsProof bool
 	// Checksums are the declared digests, which the destination must have.
 	Checksums []content.Checksum
 }
@@ -177,10 +183,11 @@ func compareSkipped(source *Source, remembered *Remembered, policy Policy) Statu
 // compareSource reports whether the source still has the content that was copied.
 func compareSource(source *Source, destination Destination, remembered *Remembered, policy Policy) Status {
 	copied := remembered.Validator.Version(remembered.Size)
+	mayShowChange := policy.WantsProof && !remembered.Validator.Empty()
 	switch {
 	// The version that was copied had neither an ETag nor a reliable date, so no response could prove that the source
 	// is unchanged. Skip the request.
-	case policy.Strictness == ByVersion && copied.ETag == "" && !copied.Stable(place.Scheme{}):
+	case policy.Strictness == ByVersion && copied.ETag == "" && !copied.Stable(place.Scheme{}) && !mayShowChange:
 		return Unproven
 	case source == nil:
 		return NeedsSource
@@ -319,6 +326,14 @@ func compareVersions(fetched, source *Source) Status {
 
 // differ reports whether two values are known and unequal.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
+
+// CompareDestination is like [Compare], but disregards the source.
+func CompareDestination(destination Destination, remembered *Remembered, checksums []content.Checksum) Status {
+	if destination.Size != remembered.Size {
+		return Different
+	}
+	return compareContent(destination, remembered, Policy{Checksums: checksums})
+}
 
 // compareContent reports whether the destination still holds the remembered content, and whether
 // that content has the declared digests. A destination that was only touched, by chmod for example,
