@@ -126,6 +126,7 @@ func newSystem(cfg Config) *System {
 		Spool:      s.spool,
 		Records:    s.records,
 		ResultKeys: cfg.ResultKeys,
+		OnDemand:   cfg.OnDemand,
 		Node:       cfg.Node,
 	}
 	s.syncs = &syncactor.Requests{
@@ -350,6 +351,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Syncing:     make(chan struct{}, cfg.maxSyncing()),
 			Share:       s.sharing.Source,
 			LastType:    s.intake.LastType,
+			FindCurrent: s.intake.FindCurrent,
 			KeptFile:    s.intake.KeptFile,
 			Name:        s.intake.Name,
 			Publish:     s.hub.Publish,

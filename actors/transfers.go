@@ -28,6 +28,11 @@ func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*r
 	return s.intake.Replace(ctx, spec, start)
 }
 
+// NewEnsurer returns an Ensurer for the requests of one call. See [intake.Intake.NewEnsurer].
+func (s *System) NewEnsurer(ctx context.Context, specs []*request.Spec, options EnsureOptions) (*Ensurer, error) {
+	return s.intake.NewEnsurer(ctx, specs, options)
+}
+
 // AskName returns the file name that the source server suggests, or "" if there is none.
 func (s *System) AskName(ctx context.Context, spec request.Spec) (string, error) {
 	return s.intake.AskName(ctx, spec)

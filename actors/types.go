@@ -39,6 +39,14 @@ type (
 	RateHistory = lists.RateHistory
 	// Inspected describes a download's source.
 	Inspected = inspect.Inspected
+	// Ensurer makes destinations current; see [System.NewEnsurer].
+	Ensurer = intake.Ensurer
+	// EnsureOptions are the options of an [Ensurer].
+	EnsureOptions = intake.EnsureOptions
+	// Submitter creates and changes transfers on behalf of an [Ensurer].
+	Submitter = intake.Submitter
+	// Ensured is the result of one request to an [Ensurer].
+	Ensured = intake.Ensured
 	// FoundResult is the result of [System.FindResult].
 	FoundResult = intake.Result
 	// NodeStatus describes a cluster member and its jobs.

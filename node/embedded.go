@@ -77,6 +77,8 @@ type EmbedConfig struct {
 	// waits for the background worker to run the node instead of running it itself. Otherwise background jobs would be
 	// stopped and restarted when this process exits.
 	LeaveToBackgroundWorker func(context.Context) (bool, error)
+	// BackgroundTransfers, if not nil, returns the IDs of the transfers that background jobs wait for.
+	BackgroundTransfers func() map[string]bool
 	// Waiting, if not nil, is called once with a message for the user if the node does not respond.
 	Waiting func(why string)
 }
@@ -156,7 +158,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 		if lock != nil {
 			silence.Stop()
 			full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit applies only to this process's transfers
-			r := role{foreground: true, backgroundWorker: cfg.Keeper != "", lock: lock}
+			r := role{foreground: true, backgroundWorker: cfg.Keeper != "", backgroundTransfers: cfg.BackgroundTransfers, lock: lock}
 			return host(ctx, full, r, settings, secrets, socket)
 		}
 		a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets)

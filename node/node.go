@@ -138,6 +138,8 @@ type role struct {
 	library bool
 	// backgroundWorker is set if the node runs in the background worker process; see [EmbedConfig.Keeper].
 	backgroundWorker bool
+	// backgroundTransfers is [EmbedConfig.BackgroundTransfers].
+	backgroundTransfers func() map[string]bool
 	// lock is the data folder lock. It is released last, so that the next process does not start before all state is saved.
 	lock io.Closer
 }

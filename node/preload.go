@@ -13,7 +13,7 @@ import (
 func Preload() {
 	for _, m := range []proto.Message{
 		&pb.Network{}, &pb.Transfer{}, &pb.Endpoint{}, &recordpb.Cluster{}, &recordpb.Envelope{},
-		&pb.ListTransfersRequest{}, &pb.ListTransfersResponse{}, &pb.CreateTransferRequest{},
+		&pb.EnsureTransferRequest{}, &pb.EnsureTransferResponse{},
 		&recordpb.Secret{}, &recordpb.Transfer{}, &recordpb.Spec{}, &recordpb.Generation{},
 	} {
 		proto.Size(m)

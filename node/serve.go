@@ -65,6 +65,7 @@ func (n *Node) openAPI() error {
 	}
 	if n.role.foreground {
 		cfg.Engine = n.callers.Engine(n.engine)
+		cfg.BackgroundTransfers = n.role.backgroundTransfers
 		cfg.Syncs = n.callers.Syncs(cfg.Syncs)
 	} else {
 		cfg.Warm = n.engine

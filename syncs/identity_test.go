@@ -39,7 +39,8 @@ var optionFields = map[string]string{
 		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentDelayed ParentScheduled Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
 		CompletionGroup Resolver MaxSize MaxTime Listed ListID AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
-		CreatedByUser SourceMount DestinationMount SourceUUID DestinationUUID NameLater KeepOtherURL ReplaceOtherURL ListedSize KeepIdentical WindowSize`,
+		CreatedByUser SourceMount DestinationMount SourceUUID DestinationUUID NameLater KeepOtherURL ReplaceOtherURL ListedSize KeepIdentical WindowSize
+		Recheck IfNewer ListRun`,
 }
 
 func singleRun(changes ...func(*plan.Spec)) *plan.Spec {

@@ -473,7 +473,8 @@ func (m *machine) onPartsFound(ev PartsFound) {
 		m.Gen.Hashed = nil
 		m.Gen.HashedBytes = 0
 	}
-	if m.Spec.IfExists == request.IfExistsOverwrite || m.Gen.Source == sourceReplaced {
+	wantsLatest := m.Spec.IfExists == request.IfExistsOverwrite || m.Spec.Refreshes()
+	if wantsLatest || m.Gen.Source == sourceReplaced {
 		m.Gen.Validator.Revision = "" // unpin the commit: it stays readable, but the URL may point to a newer one
 	}
 	switch {
@@ -481,7 +482,7 @@ func (m *machine) onPartsFound(ev PartsFound) {
 		m.onChanged(nil)
 	case !found.Complete(m.Gen.Plan):
 		m.open()
-	case m.Spec.IfExists == request.IfExistsOverwrite && !m.Spec.HasChecksum(): // no other request would notice a new version
+	case wantsLatest && !m.Spec.HasChecksum(): // no other request would notice a new version
 		m.do(CheckSource{})
 	default:
 		m.allStored(false)

@@ -254,6 +254,7 @@ func (m *machine) onNamed(ev Named) *errcode.Error {
 		return m.conflict("name", "transfer is not waiting for a file name")
 	}
 	m.Spec.Destination.Place = ev.As.Spec.Destination.Place
+	m.Spec.ReplaceETag = ev.As.Spec.ReplaceETag
 	m.Spec.NameLater = false
 	m.persist()
 	if ev.As.Skipped {

@@ -72,3 +72,9 @@ func (s *State) HasContentWarning() bool {
 	warning := s.Warning()
 	return warning != nil && warning.Code.IsContentWarning()
 }
+
+// HasWrongContent reports whether a warning proves that the result's content is wrong.
+func (s *State) HasWrongContent() bool {
+	warning := s.Warning()
+	return warning != nil && warning.Code.DisprovesContent()
+}

@@ -40,6 +40,9 @@ func Difference(a, b *request.Spec) string {
 	there.Previous = a.Previous // serves only to recognize a web page
 	there.Listed = a.Listed     // a list may join a download from another command
 	there.ListID = a.ListID
+	there.ListRun = a.ListRun
+	there.Recheck = a.Recheck
+	there.IfNewer = a.IfNewer
 	if !usesFileServer(a) {
 		// Ignore the FTP and SFTP proxies. The CLI fills them in from the environment for every transfer.
 		there.Server().Network.FTPProxy = a.Server().Network.FTPProxy

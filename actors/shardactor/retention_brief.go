@@ -24,6 +24,9 @@ import (
 // most commands create, but small enough to cause no noticeable delay.
 const enoughExpired = 64
 
+// largeDownload is the size in bytes from which a command's download is remembered for as long as its file exists.
+const largeDownload = 64 << 20
+
 // deleteTimeout limits how long DeleteExpired waits for a slow store.
 const deleteTimeout = time.Second
 
@@ -67,12 +70,15 @@ func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Route
 }
 
 // isCompared reports whether the record of an expired transfer must be kept so that a repeated command can tell whether
-// the source has changed. This applies to downloads that overwrite their file when it does: only the record holds the
-// downloaded version, so without it the file would be fetched again. Destinations in S3 are not checked, because the
-// current command may not involve S3.
+// the source has changed: only the record holds the downloaded version, so without it the file would be fetched again.
+// This applies to downloads that are evidently repeated, and to large files. Destinations in S3 are not checked, because
+// the current command may not involve S3.
 func isCompared(ctx context.Context, stores ends.Stores, t *transfer.State) bool {
 	toFile := t.Spec.Direction == request.Download && t.Spec.Destination.Scheme().IsLocal()
-	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {
+	isRepeated := t.Spec.IfExists == request.IfExistsOverwrite || t.Spec.Refreshes()
+	isCostly := t.Spec.HasDerivedID() && t.Spec.Source.Scheme().OverNetwork() && t.Done() >= largeDownload
+	isWorthKeeping := isRepeated || isCostly
+	if !toFile || t.Phase != transfer.PhaseCompleted || !isWorthKeeping {
 		return false
 	}
 	there, err := stores.DestinationStore(&t.Spec).Stat(ctx, backend.At(t.Spec.Destination.URL()))

@@ -23,10 +23,9 @@ type keptCheck struct {
 	at     backend.Location
 }
 
-// keptCheck returns a check for an existing destination file. It returns nil unless [transfer.State.ExaminesKept] or
-// [request.Spec.ComparesExisting] is true.
+// keptCheck returns a check for an existing destination file, or nil if no such file could satisfy the transfer.
 func (t *transferActor) keptCheck() *keptCheck {
-	if !t.state.ExaminesKept() && !t.state.Spec.ComparesExisting() {
+	if !t.state.ExaminesKept() && !t.state.Spec.ComparesExisting() && !t.state.Spec.KeepsByChecksum() {
 		return nil
 	}
 	return t.newKeptCheck()

@@ -19,6 +19,7 @@ import (
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/current"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -85,6 +86,9 @@ type Config struct {
 	// LastType returns the Content-Type of the last completed download to a spec's destination, or "" if it is unknown.
 	// It may be nil.
 	LastType func(ctx context.Context, spec *request.Spec) string
+	// FindCurrent describes the file at a download's destination if the source confirms that it is current, and
+	// otherwise returns nil.
+	FindCurrent func(ctx context.Context, spec *request.Spec) (*current.Destination, error)
 	// KeptFile returns the state of a completed download from the same URL list as spec, preferably from the same host,
 	// or nil if there is none. The result is a copy.
 	KeptFile func(ctx context.Context, spec *request.Spec) *transfer.State

@@ -148,9 +148,13 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 	source := t.share(ctx)
 	check := t.writeCheck()
 	checkEmpty := t.emptyInputCheck()
+	recheck := t.recheck()
 	maxTime := t.state.Spec.MaxTime
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		c = t.timeRun(c, run, maxTime)
+		if ev := recheck(c); ev != nil {
+			return ev
+		}
 		body.sendWith(c, &req)
 		if ev := first.confirm(c, &req); ev != nil {
 			return ev
@@ -358,9 +362,13 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 	large := t.isLargePut()
 	inherit := t.inheritance()
 	newer := t.newerCheck()
+	checkReplaced := t.replacedCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if mismatch != nil {
 			return transfer.StoreFailed{Err: mismatch}
+		}
+		if ev := checkReplaced(c); ev != nil {
+			return ev
 		}
 		c, ev := newer.beforePublishing(c, &to)
 		if ev != nil {

@@ -30,41 +30,65 @@ const (
 )
 
 func (s *service) CreateTransfers(ctx context.Context, req *pb.CreateTransfersRequest) (*pb.CreateTransfersResponse, error) {
-	all, results, err := s.allWanted(ctx, req)
+	all, refusals, err := s.allWanted(ctx, req.GetTransfers(), req.GetBrief())
 	if err != nil {
 		return nil, err
 	}
 	if req.GetNewDestinations() {
-		if err := s.refuseKnown(ctx, all, results); err != nil {
+		if err := s.refuseKnown(ctx, all, refusals); err != nil {
 			return nil, err
 		}
 	}
 	start := req.Start == nil || req.GetStart()
-	ctx = auth.WithSharedLookups(ctx)
+	results := make([]*pb.CreateTransferResult, len(all))
+	err = s.forEachWanted(auth.WithSharedLookups(ctx), all, refusals, func(ctx context.Context, i int) error {
+		view, err := s.create(ctx, all[i], start, false)
+		if e, ok := errors.AsType[*errcode.Error](err); ok {
+			return translate.WithField(e, "transfer.")
+		} else if err == nil {
+			results[i] = &pb.CreateTransferResult{Transfer: all[i].show(view)}
+		}
+		return err
+	})
+	for i, e := range refusals {
+		if e != nil {
+			results[i] = &pb.CreateTransferResult{Error: e}
+		}
+	}
+	return &pb.CreateTransfersResponse{Results: results}, err
+}
+
+// forEachWanted calls submit with the index of each transfer of a batch that has no refusal yet. A problem with the
+// transfer itself becomes its refusal. An error is returned only if the whole call must fail, for example because another
+// node has to handle it.
+func (s *service) forEachWanted(ctx context.Context, all []*wanted, refusals []*pb.Error, submit func(ctx context.Context, i int) error) error {
 	var group errgroup.Group
 	var next atomic.Int64
-	for range min(s.createWorkers(ctx, all, results), len(all)) {
-		group.Go(panics.Func(ctx, func() (err error) {
-			for i := next.Add(1) - 1; i < int64(len(all)) && err == nil; i = next.Add(1) - 1 {
-				if results[i] == nil {
-					results[i], err = s.createOne(ctx, all[i], start)
+	for range min(s.createWorkers(ctx, all, refusals), len(all)) {
+		group.Go(panics.Func(ctx, func() error {
+			for i := int(next.Add(1)) - 1; i < len(all); i = int(next.Add(1)) - 1 {
+				if refusals[i] != nil {
+					continue
+				}
+				err := submit(ctx, i)
+				if e, ok := errors.AsType[*errcode.Error](err); ok && !needsOtherNode(e) && ctx.Err() == nil {
+					refusals[i] = refused(ctx, e)
+				} else if err != nil {
+					return err
 				}
 			}
-			return err
+			return nil
 		}))
 	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
-	return &pb.CreateTransfersResponse{Results: results}, nil
+	return group.Wait()
 }
 
 // createWorkers returns how many of the remaining transfers to create concurrently. Transfers that run sequentially
 // start in creation order, so they are created one at a time to preserve the request's order.
-func (s *service) createWorkers(ctx context.Context, all []*wanted, results []*pb.CreateTransferResult) int {
+func (s *service) createWorkers(ctx context.Context, all []*wanted, refusals []*pb.Error) int {
 	seen := map[string]bool{}
 	for i, w := range all {
-		if results[i] != nil || w.Group == "" || seen[w.Group] {
+		if refusals[i] != nil || w.Group == "" || seen[w.Group] {
 			continue
 		}
 		seen[w.Group] = true
@@ -81,33 +105,18 @@ func (s *service) createWorkers(ctx context.Context, all []*wanted, results []*p
 	return parallelCreates
 }
 
-// createOne creates one transfer of a batch. A problem with the transfer itself is reported in the result. An error is
-// returned only if the whole call must fail, for example because another node has to handle it.
-func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.CreateTransferResult, error) {
-	view, err := s.create(ctx, w, start, false)
-	if err == nil {
-		return &pb.CreateTransferResult{Transfer: w.show(view)}, nil
-	}
-	e, ok := errors.AsType[*errcode.Error](err)
-	if !ok || needsOtherNode(e) {
-		return nil, err
-	}
-	return refused(ctx, translate.WithField(e, "transfer.")), nil
-}
-
 // needsOtherNode reports whether an error is caused by this node rather than by the transfer.
 func needsOtherNode(e *errcode.Error) bool {
 	_, impaired := errors.AsType[diagnosis.Error](e)
 	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || impaired
 }
 
-func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
-	return &pb.CreateTransferResult{Error: translate.ErrorIn(caller.Namespace(ctx), e)}
+func refused(ctx context.Context, e *errcode.Error) *pb.Error {
+	return translate.ErrorIn(caller.Namespace(ctx), e)
 }
 
-// allWanted validates and names all transfers. Each invalid transfer gets a result with its error.
-func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest) ([]*wanted, []*pb.CreateTransferResult, error) {
-	asked := req.GetTransfers()
+// allWanted validates and names all transfers. Each invalid transfer gets a refusal.
+func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, brief bool) ([]*wanted, []*pb.Error, error) {
 	all := make([]*wanted, len(asked))
 	errs := make([]*errcode.Error, len(asked))
 	var unnamed []int
@@ -121,26 +130,26 @@ func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest)
 			errs[i] = translate.WithField(e, "transfer.")
 		}
 	})
-	results := make([]*pb.CreateTransferResult, len(asked))
+	refusals := make([]*pb.Error, len(asked))
 	for i, e := range errs {
 		if e != nil {
 			if needsOtherNode(e) {
 				return nil, nil, e
 			}
-			results[i] = refused(ctx, e)
+			refusals[i] = refused(ctx, e)
 			continue
 		}
-		all[i].brief = req.GetBrief()
+		all[i].brief = brief
 	}
-	return all, results, nil
+	return all, refusals, nil
 }
 
 // refuseKnown rejects downloads whose destination is or was used by another transfer.
-func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.CreateTransferResult) error {
+func (s *service) refuseKnown(ctx context.Context, all []*wanted, refusals []*pb.Error) error {
 	writers := map[string][]string{} // ids of transfers by destination
 	query := actors.Query{Namespace: caller.Namespace(ctx), Direction: request.Download, Limit: maxPage, Brief: true}
 	for i, w := range all {
-		if results[i] != nil || w.Direction != request.Download {
+		if refusals[i] != nil || w.Direction != request.Download {
 			continue
 		}
 		key := w.Destination.Qualified()
@@ -163,13 +172,13 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		}
 	}
 	for i, w := range all {
-		if results[i] != nil || w.Direction != request.Download {
+		if refusals[i] != nil || w.Direction != request.Download {
 			continue
 		}
 		others := writers[w.Destination.Qualified()]
 		// Ignore the transfer's own ID, since a retried call will find the transfers it created earlier.
 		if other := slices.IndexFunc(others, func(id string) bool { return id != w.ID }); other >= 0 {
-			results[i] = refused(ctx, errcode.FieldErrorf(errcode.DestBusy, "transfer.destination.url",
+			refusals[i] = refused(ctx, errcode.FieldErrorf(errcode.DestBusy, "transfer.destination.url",
 				"transfer %s is writing or already wrote to this destination", others[other]))
 		}
 	}

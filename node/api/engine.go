@@ -25,6 +25,8 @@ type Engine interface {
 	// whether the transfer is new.
 	Create(ctx context.Context, spec request.Spec, start bool) (*record.View, bool, error)
 	Replace(ctx context.Context, spec request.Spec, start bool) (*record.View, error)
+	// NewEnsurer returns an Ensurer for the normalized specs of one call.
+	NewEnsurer(ctx context.Context, specs []*request.Spec, options actors.EnsureOptions) (*actors.Ensurer, error)
 	// Command applies a user-requested event to a transfer. If etag is not empty, it must match the transfer's current
 	// ETag.
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)

@@ -92,6 +92,10 @@ func (f *fakeEngine) CheckResult(context.Context, request.Spec, *record.View, ti
 	return nil
 }
 
+func (*fakeEngine) NewEnsurer(context.Context, []*request.Spec, actors.EnsureOptions) (*actors.Ensurer, error) {
+	return nil, errcode.Errorf(errcode.Internal, "not supported by the fake engine")
+}
+
 func (f *fakeEngine) Replace(ctx context.Context, spec request.Spec, start bool) (*record.View, error) {
 	f.mu.Lock()
 	delete(f.snaps, spec.ID)

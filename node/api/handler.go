@@ -41,6 +41,8 @@ type Config struct {
 	Roots func(namespace string) []string
 	// ClusterID returns the id of the node's cluster. It may be nil.
 	ClusterID func() string
+	// BackgroundTransfers returns the IDs of the transfers that background jobs wait for. It may be nil.
+	BackgroundTransfers func() map[string]bool
 	// Remotes is nil if the node does not support remotes.
 	Remotes Remotes
 	// Syncs is nil if the node does not support syncs.
@@ -130,11 +132,12 @@ func New(cfg Config) http.Handler {
 		closing: cfg.Closing,
 		log:     cfg.Logger,
 
-		serviceRuns: cfg.ServiceRuns,
-		localState:  cfg.LocalState,
-		noService:   cfg.NoService,
-		retryFor:    cfg.RetryFor,
-		slots:       cfg.Slots,
+		serviceRuns:         cfg.ServiceRuns,
+		localState:          cfg.LocalState,
+		noService:           cfg.NoService,
+		retryFor:            cfg.RetryFor,
+		slots:               cfg.Slots,
+		backgroundTransfers: cfg.backgroundTransfers,
 	}
 	guard := apigate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	closed, services := routes(cfg, svc, guard)
@@ -263,4 +266,11 @@ func onDemand(make func() http.Handler) http.Handler {
 func serveDescription(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/yaml")
 	_, _ = w.Write(openapi.Document)
+}
+
+func (cfg Config) backgroundTransfers() map[string]bool {
+	if cfg.BackgroundTransfers == nil {
+		return nil
+	}
+	return cfg.BackgroundTransfers()
 }

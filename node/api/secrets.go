@@ -21,6 +21,15 @@ type webhookSecrets struct {
 // TransferSecrets are the secrets that sign requests to a transfer's resolver and webhook. Either may be "".
 type TransferSecrets struct{ Resolver, Webhook string }
 
+// ofResolver and ofWebhook generate the secrets of the transfer with a qualified id.
+func (w webhookSecrets) ofResolver(ctx context.Context, id string) string {
+	return w.generate("resolver of transfer "+id, func() string { return w.ofTransfer(ctx, id).Resolver })
+}
+
+func (w webhookSecrets) ofWebhook(ctx context.Context, id string) string {
+	return w.generate("webhook of transfer "+id, func() string { return w.ofTransfer(ctx, id).Webhook })
+}
+
 // generate derives a webhook secret from name and the current cluster key. Any id in name must be qualified with its
 // namespace. recorded returns the webhook's existing secret, or "". If that secret was derived from an older key,
 // generate returns it instead, because the receiver still uses it.

@@ -42,6 +42,8 @@ type service struct {
 	serviceRuns func() bool
 	retryFor    time.Duration
 	slots       int
+	// backgroundTransfers is [Config.BackgroundTransfers], or a function that returns nil.
+	backgroundTransfers func() map[string]bool
 }
 
 var _ godwitv1connect.TransferServiceHandler = (*service)(nil)

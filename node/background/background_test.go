@@ -59,7 +59,7 @@ func TestReleasedTicket(t *testing.T) {
 	want := &Ticket{
 		Name:       Name{ID: "request-random", Owner: Waiting},
 		Transfers:  []string{"t1"},
-		Syncs:      []SyncRun{{Name: "s1", Run: 2, RunKind: RunKind{Partial: true, Strict: true}}},
+		Syncs:      []SyncRun{{Name: "s1", Run: 2, RunKind: RunKind{Partial: true}}},
 		Incomplete: true,
 		Then:       "make",
 		Dir:        "/home/you",

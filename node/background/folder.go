@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -72,6 +73,21 @@ func (f Folder) Followed() ([]*Ticket, error) { return f.tickets(true) }
 
 // Idle is like [Folder.Followed], but returns the tickets without a running worker.
 func (f Folder) Idle() ([]*Ticket, error) { return f.tickets(false) }
+
+// Transfers returns the IDs of the transfers that background jobs wait for, even interrupted or paused ones.
+func (f Folder) Transfers() map[string]bool {
+	// Ignore unreadable ticket files. Read the idle tickets first, so that a ticket that becomes active in between is seen
+	// by at least one of the two calls.
+	idle, _ := f.Idle()
+	followed, _ := f.Followed()
+	ids := map[string]bool{}
+	for _, t := range slices.Concat(idle, followed) {
+		for _, id := range t.Transfers {
+			ids[id] = ids[id] || t.Owner != Failed
+		}
+	}
+	return ids
+}
 
 // All returns all tickets that can be read.
 func (f Folder) All() []*Ticket {

@@ -23,9 +23,6 @@ type Ticket struct {
 	Syncs     []SyncRun `json:"syncs,omitempty"`
 	// Incomplete is set if some of the command's jobs failed before they could be recorded.
 	Incomplete bool `json:"incomplete,omitempty"`
-	// NotAsked lists the transfers that were already complete and that the command did not check for changes on the
-	// server.
-	NotAsked map[string]bool `json:"notAsked,omitempty"`
 
 	// Then is a shell command that runs in the folder Dir when the jobs finish, or "".
 	Then string `json:"then,omitempty"`
@@ -76,8 +73,6 @@ type SyncRun struct {
 type RunKind struct {
 	// Partial is set if the run covers only some files, so that a full run would do more than was requested.
 	Partial bool `json:"partial,omitempty"`
-	// Strict is set if a listed file that is missing from the source is an error, as for cp and mv.
-	Strict bool `json:"strict,omitempty"`
 }
 
 // Name identifies a ticket's file.

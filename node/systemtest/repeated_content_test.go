@@ -46,7 +46,7 @@ func TestRepeatedCallComparesUploadedContent(t *testing.T) {
 				want.Destination.Url += "a"
 				n.start(want)
 				time.Sleep(5 * time.Minute)
-				if got := n.start(want); got.GetStatus() != pb.Transfer_COMPLETED || got.GetSourceNotAsked() {
+				if got := n.start(want); got.GetStatus() != pb.Transfer_COMPLETED {
 					t.Errorf("with an intact copy: %v", got)
 				}
 				remote.put("a", []byte("friday"))
@@ -61,23 +61,6 @@ func TestRepeatedCallComparesUploadedContent(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestRepeatedCallSaysSourceWasNotAsked(t *testing.T) {
-	nodetest.InVirtualTime(t, func(t *testing.T) {
-		b := startBad(t, nil)
-		create := b.downloadOf("a", "/f", "")
-		check := func(when string, want any) {
-			if got := b.want("", createTransfer, create); got.field("sourceNotAsked") != want {
-				t.Errorf("%s: %s", when, got.body)
-			}
-		}
-		check("first call", nil)
-		b.awaitTransfer("a")
-		check("second call", true)
-		b.want("", "TransferService/DeleteTransfer", `{"id": "a"}`)
-		check("without a record", true)
-	})
 }
 
 func TestRepeatedMoveRejectsNewSource(t *testing.T) {

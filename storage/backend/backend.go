@@ -101,6 +101,8 @@ type Info struct {
 	// Token is the value of BeginOptions.Token when the file was written. It is empty if the backend does not store tokens or the
 	// file size has changed.
 	Token string
+	// Rewritten reports whether another program may have written to the file since it got its Token.
+	Rewritten bool
 	// Metadata is the metadata to preserve when copying the file. It may be unset in the result of a write.
 	Metadata content.Metadata
 	// CRC64 is the CRC-64/NVME of the content, if HasCRC64 is set.

@@ -43,6 +43,11 @@ const (
 	ContentChanged Reason = "content_changed"
 	// UnknownHost indicates that a bucket is unavailable because its endpoint's host name does not exist.
 	UnknownHost Reason = "unknown_host"
+	// OtherOptions, OtherSource and OtherVersion indicate that an unfinished transfer cannot serve a request, because it
+	// has other options, reads another source, or copies another version of the source. [Error.Subject] is its ID.
+	OtherOptions Reason = "other_options"
+	OtherSource  Reason = "other_source"
+	OtherVersion Reason = "other_version"
 )
 
 // Public reports whether the reason is exposed by the API.
@@ -51,7 +56,12 @@ func (r Reason) Public() bool {
 	case PasswordRefused, AtJumpHost, NoRetry, UnknownField, ContentChanged, UnknownHost:
 		return true
 	}
-	return false
+	return r.ConcernsOtherTransfer()
+}
+
+// ConcernsOtherTransfer reports whether the reason is [OtherOptions], [OtherSource] or [OtherVersion].
+func (r Reason) ConcernsOtherTransfer() bool {
+	return r == OtherOptions || r == OtherSource || r == OtherVersion
 }
 
 // Reasons why a stored record could not be loaded. [Error.Noun] holds the record's type.

@@ -77,3 +77,23 @@ func (s *Spec) Identity() string {
 	quoted[len(quoted)-1] = ']'
 	return string(quoted)
 }
+
+// NumberInSeries returns 1 if id equals base, n if id is [SeriesID] of base and n, and 0 otherwise.
+func NumberInSeries(id, base string) int {
+	if id == base {
+		return 1
+	}
+	suffix, found := strings.CutPrefix(id, base+"-")
+	if n, err := strconv.Atoi(suffix); found && err == nil {
+		return n
+	}
+	return 0
+}
+
+// SeriesID returns the ID of the nth transfer for a request with a derived ID: base, base-2, base-3 and so on.
+func SeriesID(base string, n int) string {
+	if n == 1 {
+		return base
+	}
+	return base + "-" + strconv.Itoa(n)
+}

@@ -117,8 +117,13 @@ type Spec struct {
 	// KeepIdentical accepts an existing destination that has the same content as the source; see
 	// [Spec.ComparesExisting].
 	KeepIdentical bool `option:"keep_identical"`
-	// ReplaceETag, if set, allows overwriting the destination only if it has this ETag.
+	// ReplaceETag, if set, allows overwriting the destination only if it has this ETag; see [Spec.Refreshes].
 	ReplaceETag string `record:"replace_etag"`
+	// Recheck makes a download ask its source whether the existing file is current before it fetches anything. It is
+	// set if the source was unavailable when the download was requested. With IfNewer, size and time suffice to show
+	// that a file of unknown origin is current.
+	Recheck bool `record:"recheck"`
+	IfNewer bool `record:"if_newer"`
 	// OfMove is true if the transfer is part of a sync that deletes the source afterwards.
 	OfMove bool `record:"of_move"`
 	// ParentDelayed is true if the transfer is part of a sync that was delayed, for example by an outage.
@@ -146,6 +151,8 @@ type Spec struct {
 	// optional ID of the list.
 	Listed bool   `option:"refuse_page"`
 	ListID string `record:"list_id"`
+	// ListRun is the same for the downloads of one run of a list, and of the runs that continue it.
+	ListRun string `option:"list_run"`
 	// PartSize is the requested part size in bytes, or 0 for automatic.
 	PartSize int64 `option:"part_size" template:"part_size"`
 	// Connections is the maximum number of connections, or 0 for automatic.
@@ -305,7 +312,28 @@ func (s *Spec) ComparesExisting() bool {
 }
 
 // Replaces reports whether the result may replace an existing object.
-func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
+func (s *Spec) Replaces() bool {
+	return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() || s.Refreshes()
+}
+
+// Refreshes reports whether a download may replace one version of its destination, which an earlier download wrote, and
+// no other file.
+func (s *Spec) Refreshes() bool {
+	return s.IfExists == IfExistsFail && s.ReplaceETag != "" && s.ReplaceETag != NoObject
+}
+
+// KeepsByChecksum reports whether a download accepts an existing file that has the declared checksums.
+func (s *Spec) KeepsByChecksum() bool {
+	copies := s.Direction == Download && !s.Stream && !s.RemoveSource
+	return copies && s.KeepIdentical && s.IfExists == IfExistsFail && s.HasChecksum()
+}
+
+// OnlyReads reports whether a download's request is safe to repeat just to compare the response.
+func (s *Spec) OnlyReads() bool { return s.Method == "" || s.Method == "GET" }
+
+// ControlSuffixes are the extensions of the files in which aria2, lftp and axel track the missing segments of a partial
+// download. Such a download may have gaps, so it cannot be [Spec.ContinueFrom].
+var ControlSuffixes = []string{".aria2", ".lftp-pget-status", ".st"}
 
 // PipeSuffix is appended to the URL of a spool file that holds only the beginning of a command's input. It indicates
 // that the rest must be read from the command.

@@ -207,6 +207,8 @@ func checkNumbers(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Rate, "rate_limit", "specify either a rate or a schedule, not both")
 	case s.IgnoreSize && (s.RandomAccess || !s.ContinueFrom.IsZero()):
 		return errcode.Invalid(errcode.Field, "ignoreSize", "--ignore-size cannot be used with --continue or --random-access")
+	case s.ListRun != "" && CheckID(s.ListRun) != nil:
+		return errcode.Invalid(errcode.ID, "listRun", "list run must have the form of an ID")
 	case s.ListID != "" && CheckID(s.ListID) != nil:
 		return errcode.Invalid(errcode.Field, "listId", "listId must be a valid ID")
 	case s.RandomAccess && s.Direction == Upload:

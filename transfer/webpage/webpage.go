@@ -173,17 +173,6 @@ func JudgeName(source place.End, shown content.Response) Result {
 	return Accept
 }
 
-// JudgeSaved is like [Judge], but for a file that was already saved. head is the start of the file, and shown is the
-// response that it came from. It accepts anything that is not a web page.
-func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Result {
-	response := Content{Type: shown.ContentType(), Head: Inflate(head), Size: shown.FileSize(), Redacted: shown}
-	if !isHTML(response.Head, shown.Page()) || spec.HasChecksum() {
-		return Accept
-	}
-	result, _ := Judge(spec, response, &Previous{})
-	return result
-}
-
 // objection returns the reason why a web page is probably not what the user asked for, such as a file name that implies
 // another format. It returns "" if there is no such reason.
 func objection(spec *request.Spec, response *Content) string {

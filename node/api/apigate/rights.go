@@ -74,6 +74,8 @@ var routeRules = map[string]rule{
 
 	"TransferService/CreateTransfer":      {write, audit.Change},
 	"TransferService/CreateTransfers":     {write, audit.Change},
+	"TransferService/EnsureTransfer":      {write, audit.Change},
+	"TransferService/EnsureTransfers":     {write, audit.Change},
 	"TransferService/GetTransfer":         {view, ""},
 	"TransferService/ListTransfers":       {view, ""},
 	"TransferService/GetSummary":          {view, ""},

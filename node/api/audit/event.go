@@ -176,13 +176,16 @@ func (l *line) describe(m proto.Message) {
 	case *pb.WarmSet:
 		l.describe(m.GetDownload())
 	case *pb.CreateTransfersRequest:
-		for _, one := range m.GetTransfers() {
-			l.addFlag("removeSource", one.GetRemoveSource())
-		}
+		l.describeBatch(m.GetTransfers())
+	case *pb.EnsureTransfersRequest:
+		l.describeBatch(m.GetTransfers())
 	case *pb.CreateTransfersResponse:
 		for _, result := range m.GetResults() {
-			l.addTargets(result.GetTransfer().GetId())
-			l.addDetail("error", result.GetError().GetCode())
+			l.describeResult(result.GetTransfer(), result.GetError())
+		}
+	case *pb.EnsureTransfersResponse:
+		for _, result := range m.GetResults() {
+			l.describeResult(result.GetTransfer(), result.GetError())
 		}
 	case *pb.BulkTransfersRequest:
 		l.addDetail("action", m.GetAction().String())
@@ -205,6 +208,17 @@ func (l *line) describe(m proto.Message) {
 		l.addDetail("subject", m.GetSubject())
 		l.addDetail("group", m.GetGroup())
 	}
+}
+
+func (l *line) describeBatch(transfers []*pb.Transfer) {
+	for _, t := range transfers {
+		l.addFlag("removeSource", t.GetRemoveSource())
+	}
+}
+
+func (l *line) describeResult(t *pb.Transfer, e *pb.Error) {
+	l.addTargets(t.GetId())
+	l.addDetail("error", e.GetCode())
 }
 
 func (l *line) addTargets(ids ...string) {

@@ -1679,6 +1679,50 @@ paths:
       summary: Delete transfer
       tags:
         - TransferService
+  /godwit.v1.TransferService/EnsureTransfer:
+    post:
+      description: Makes the destination current, as the commands get, cp and put do. It creates a transfer, joins or resumes an earlier one, or finds that nothing needs to be copied. Wait for the transfer that it returns. The call may take long, because it may read the source and the destination.
+      operationId: EnsureTransfer
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/EnsureTransferRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/EnsureTransferResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      summary: Ensure transfer
+      tags:
+        - TransferService
+  /godwit.v1.TransferService/EnsureTransfers:
+    post:
+      description: Is like EnsureTransfer for each of many transfers. A transfer that is refused does not affect the others.
+      operationId: EnsureTransfers
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/EnsureTransfersRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/EnsureTransfersResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      summary: Ensure transfers
+      tags:
+        - TransferService
   /godwit.v1.TransferService/ExplainTransfer:
     post:
       description: Explains why a transfer is not running, or what limits it.
@@ -4316,6 +4360,97 @@ components:
           description: file:///abs/path, s3://bucket/key, or the URL of a server. A query is never shown again.
           type: string
       type: object
+    EnsureOptions:
+      description: EnsureOptions apply to all transfers of a call.
+      properties:
+        continueFile:
+          description: Resumes from a local file that another program left at the destination.
+          type: boolean
+        detached:
+          description: The caller does not wait for the transfer, so the call waits only briefly for a source.
+          type: boolean
+        ifNewer:
+          description: Replaces any existing file unless it is current. A file that no download wrote is current if it has the size of the source and is not older.
+          type: boolean
+        start:
+          description: Whether to start or resume the transfer. True when absent.
+          type: boolean
+      type: object
+    EnsureTransferRequest:
+      additionalProperties: false
+      examples:
+        - transfer:
+            destination:
+              url: file:///srv/files/latest.csv
+            source:
+              url: https://example.com/january.csv
+      properties:
+        options:
+          $ref: '#/components/schemas/EnsureOptions'
+        transfer:
+          $ref: '#/components/schemas/Transfer'
+          description: Required. Without an id, the server derives one from the source and the destination, and appends -2, -3 and so on if it needs another transfer. With an id, that is an id.conflict. Without if_exists and keep_identical, an existing file is kept if it has the declared checksum. The unmodified result of the same request is replaced if the source has changed.
+      required:
+        - transfer
+      type: object
+    EnsureTransferResponse:
+      properties:
+        canceled:
+          $ref: '#/components/schemas/Transfer'
+          description: An earlier transfer of the same request that the call canceled; see its cancel_reason.
+        error:
+          $ref: '#/components/schemas/Error'
+          description: Only in the response of EnsureTransfers, in place of the other fields.
+        outcome:
+          description: 'CREATED: The transfer is new. It may still find that the destination is current, and is then skipped. JOINED: An earlier request created the transfer. RESUMED: The call started, resumed or retried an earlier transfer. CURRENT: Nothing needs to be copied. The transfer is completed, and describes the file.'
+          enum:
+            - OUTCOME_UNSPECIFIED
+            - CREATED
+            - JOINED
+            - RESUMED
+            - CURRENT
+          type: string
+        restarted:
+          description: 'With JOINED or RESUMED: the transfer discarded its partial data, because the request is for another file.'
+          type: boolean
+        sourceUnchanged:
+          description: 'With CURRENT: the source of a download confirmed that it has not changed.'
+          type: boolean
+        transfer:
+          $ref: '#/components/schemas/Transfer'
+      type: object
+      x-go-name: EnsureTransferAnswer
+    EnsureTransfersRequest:
+      additionalProperties: false
+      examples:
+        - options:
+            ifNewer: true
+          transfers:
+            - destination:
+                url: file:///srv/files/newest.csv
+              source:
+                url: https://example.com/january.csv
+      properties:
+        brief:
+          description: The server may reduce a transfer with nothing to report to its id, status and sizes.
+          type: boolean
+        options:
+          $ref: '#/components/schemas/EnsureOptions'
+        transfers:
+          description: At most 1000.
+          items:
+            $ref: '#/components/schemas/Transfer'
+          type: array
+      type: object
+    EnsureTransfersResponse:
+      properties:
+        results:
+          description: The result for each transfer, in the order of the request.
+          items:
+            $ref: '#/components/schemas/EnsureTransferResponse'
+          type: array
+      type: object
+      x-go-name: EnsureTransfersAnswer
     Entry:
       description: Entry is a file or folder in a listing.
       properties:
@@ -4396,6 +4531,9 @@ components:
           type: string
         retryable:
           type: boolean
+        transfer:
+          description: 'With the reasons other_options, other_source and other_version: the id of the unfinished transfer.'
+          type: string
         webErrorStatus:
           description: The name of this error in the WebErrorStatus enumeration.
           type: string
@@ -7640,6 +7778,9 @@ components:
           description: 'Input only: tells the downloads of one list from those of others, in the form of an id. With retry_for, a download stops waiting if its error recurs while others of its list arrive.'
           type: string
           writeOnly: true
+        listRun:
+          description: Identifies one run of a list, in the form of an id. To continue a run that did not succeed, call EnsureTransfers with the same value. A file that the run finished is then kept unless the source shows a change, even if its URL has expired.
+          type: string
         maxSize:
           description: A download of more bytes fails with size.exceeded; 0 is no limit.
           format: int64
@@ -7734,7 +7875,7 @@ components:
             type: integer
           type: array
         refusePage:
-          description: Marks a download of a list, which fails sooner if its host is dead. Every download refuses an unexpected web page; a server of version 0.6.0 does so only with this field, and otherwise warns.
+          description: Marks a download of a list, which fails sooner if its host is dead.
           type: boolean
         remoteTime:
           description: Sets the modification time of the result to the time that the server reports, if the destination supports that.
@@ -7771,10 +7912,6 @@ components:
           type: boolean
         source:
           $ref: '#/components/schemas/Endpoint'
-        sourceNotAsked:
-          description: 'Output only, and only in the response of a create call: the result is that of an earlier request, and the source may have changed since. Absent if a declared checksum identifies the content.'
-          readOnly: true
-          type: boolean
         sourceUserKey:
           description: 'Output only: an opaque value that differs for each user name with which the source is read. Absent without a user name, for a remote, and if another node of a cluster owns the transfer.'
           readOnly: true

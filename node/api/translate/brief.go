@@ -9,7 +9,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/webpage"
 )
 
 // ToBriefMessage is like [ToMessage], but for callers that show only totals. If there is nothing notable about the
@@ -42,10 +41,7 @@ func isUneventful(st *transfer.State) bool {
 		return st.Attempts == 0 && st.Done() == 0 && st.WaitReason == "" && len(st.Pauses) == 0
 	case transfer.PhaseCompleted:
 		named := slices.ContainsFunc(st.Response.Headers, isDisposition)
-		// A response that may be an HTML page counts as notable. A command that is run again needs to see it, to detect
-		// a web page that version 0.6.0 saved instead of the file.
-		mayBePage := st.Response.Page() && webpage.Applies(&st.Spec, st.Response.ContentType())
-		return !named && !mayBePage && !st.Skipped && !st.Spec.RemoveSource && st.Warning() == nil
+		return !named && !st.Skipped && !st.Spec.RemoveSource && st.Warning() == nil
 	default:
 		return false
 	}

@@ -30,6 +30,7 @@ const (
 // listLimits holds the maximum lengths of the lists that need the most memory. Handlers check the lengths of the others.
 var listLimits = map[protoreflect.FullName]int{
 	"godwit.v1.CreateTransfersRequest.transfers": maxCreated,
+	"godwit.v1.EnsureTransfersRequest.transfers": maxCreated,
 	"godwit.v1.Sync.checksums":                   plan.MaxListItems,
 	"godwit.v1.SyncFilter.files":                 plan.MaxListItems,
 	"godwit.v1.RunSyncRequest.files":             plan.MaxListItems,

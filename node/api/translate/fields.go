@@ -133,6 +133,9 @@ func ErrorMessage(e *errcode.Error) *pb.Error {
 	if e.Reason.Public() {
 		m.Reason = new(string(e.Reason))
 	}
+	if e.Reason.ConcernsOtherTransfer() {
+		m.Transfer = new(namespace.Plain(e.Subject))
+	}
 	if backend.IsBusy(e) {
 		m.RetryAfter = durationpb.New(e.RetryAfter)
 	}

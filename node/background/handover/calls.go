@@ -100,6 +100,13 @@ func (n *Node) addStarted(ctx context.Context, work *background.Work, request, r
 		for i, result := range response.(*pb.CreateTransfersResponse).GetResults() {
 			addUnfinished(work, result.GetTransfer(), request.GetTransfers()[i]) // a brief result has no endpoints
 		}
+	case *pb.EnsureTransferRequest:
+		t := response.(*pb.EnsureTransferResponse).GetTransfer()
+		addUnfinished(work, t, t)
+	case *pb.EnsureTransfersRequest:
+		for i, result := range response.(*pb.EnsureTransfersResponse).GetResults() {
+			addUnfinished(work, result.GetTransfer(), request.GetTransfers()[i])
+		}
 	case *pb.CreateSyncRequest, *pb.RunSyncRequest, *pb.ResumeSyncRequest, *pb.ApproveSyncRequest:
 		if m := response.(*pb.Sync); client.SyncActive(m) && !m.GetDryRun() {
 			run, _ := request.(*pb.RunSyncRequest)

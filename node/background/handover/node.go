@@ -65,6 +65,7 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	if n.config.DataDir, err = filepath.Abs(cfg.DataDir); err != nil {
 		return nil, err
 	}
+	n.config.BackgroundTransfers = n.folder().Transfers
 	request := background.Request{Launcher: n.launcher, Config: n.config, Variables: workerVariables(), RunsShell: len(commands) > 0}
 	if n.handover, err = background.OpenHandover(ctx, request); err != nil {
 		return nil, err

@@ -412,6 +412,65 @@ func (ExistsPolicy_IfExists) EnumDescriptor() ([]byte, []int) {
 	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{11, 0}
 }
 
+type EnsureTransferResponse_Outcome int32
+
+const (
+	EnsureTransferResponse_OUTCOME_UNSPECIFIED EnsureTransferResponse_Outcome = 0
+	// The transfer is new. It may still find that the destination is current, and is then skipped.
+	EnsureTransferResponse_CREATED EnsureTransferResponse_Outcome = 1
+	// An earlier request created the transfer.
+	EnsureTransferResponse_JOINED EnsureTransferResponse_Outcome = 2
+	// The call started, resumed or retried an earlier transfer.
+	EnsureTransferResponse_RESUMED EnsureTransferResponse_Outcome = 3
+	// Nothing needs to be copied. The transfer is completed, and describes the file.
+	EnsureTransferResponse_CURRENT EnsureTransferResponse_Outcome = 4
+)
+
+// Enum value maps for EnsureTransferResponse_Outcome.
+var (
+	EnsureTransferResponse_Outcome_name = map[int32]string{
+		0: "OUTCOME_UNSPECIFIED",
+		1: "CREATED",
+		2: "JOINED",
+		3: "RESUMED",
+		4: "CURRENT",
+	}
+	EnsureTransferResponse_Outcome_value = map[string]int32{
+		"OUTCOME_UNSPECIFIED": 0,
+		"CREATED":             1,
+		"JOINED":              2,
+		"RESUMED":             3,
+		"CURRENT":             4,
+	}
+)
+
+func (x EnsureTransferResponse_Outcome) Enum() *EnsureTransferResponse_Outcome {
+	p := new(EnsureTransferResponse_Outcome)
+	*p = x
+	return p
+}
+
+func (x EnsureTransferResponse_Outcome) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (EnsureTransferResponse_Outcome) Descriptor() protoreflect.EnumDescriptor {
+	return file_godwit_v1_transfer_proto_enumTypes[7].Descriptor()
+}
+
+func (EnsureTransferResponse_Outcome) Type() protoreflect.EnumType {
+	return &file_godwit_v1_transfer_proto_enumTypes[7]
+}
+
+func (x EnsureTransferResponse_Outcome) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use EnsureTransferResponse_Outcome.Descriptor instead.
+func (EnsureTransferResponse_Outcome) EnumDescriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{28, 0}
+}
+
 type BulkTransfersRequest_Action int32
 
 const (
@@ -460,11 +519,11 @@ func (x BulkTransfersRequest_Action) String() string {
 }
 
 func (BulkTransfersRequest_Action) Descriptor() protoreflect.EnumDescriptor {
-	return file_godwit_v1_transfer_proto_enumTypes[7].Descriptor()
+	return file_godwit_v1_transfer_proto_enumTypes[8].Descriptor()
 }
 
 func (BulkTransfersRequest_Action) Type() protoreflect.EnumType {
-	return &file_godwit_v1_transfer_proto_enumTypes[7]
+	return &file_godwit_v1_transfer_proto_enumTypes[8]
 }
 
 func (x BulkTransfersRequest_Action) Number() protoreflect.EnumNumber {
@@ -473,7 +532,7 @@ func (x BulkTransfersRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BulkTransfersRequest_Action.Descriptor instead.
 func (BulkTransfersRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41, 0}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46, 0}
 }
 
 // Transfer moves one object from a source to a destination.
@@ -656,12 +715,15 @@ type Transfer struct {
 	// A download fails with net.timeout, and is not retried, if an attempt takes longer. The wait for
 	// the limits of its host does not count.
 	MaxTime *durationpb.Duration `protobuf:"bytes,161,opt,name=max_time,json=maxTime,proto3" json:"max_time,omitempty"`
-	// Marks a download of a list, which fails sooner if its host is dead. Every download refuses an unexpected
-	// web page; a server of version 0.6.0 does so only with this field, and otherwise warns.
+	// Marks a download of a list, which fails sooner if its host is dead.
 	RefusePage *bool `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3,oneof" json:"refuse_page,omitempty"`
 	// Input only: tells the downloads of one list from those of others, in the form of an id. With retry_for, a
 	// download stops waiting if its error recurs while others of its list arrive.
 	ListId *string `protobuf:"bytes,169,opt,name=list_id,json=listId,proto3,oneof" json:"list_id,omitempty"`
+	// Identifies one run of a list, in the form of an id. To continue a run that did not succeed, call
+	// EnsureTransfers with the same value. A file that the run finished is then kept unless the source shows a
+	// change, even if its URL has expired.
+	ListRun *string `protobuf:"bytes,380,opt,name=list_run,json=listRun,proto3,oneof" json:"list_run,omitempty"`
 	// Only in the output of godwit get -i: the line of the list, counted from 1.
 	Line *int32 `protobuf:"varint,163,opt,name=line,proto3,oneof" json:"line,omitempty"`
 	// Output only: why a person should look at the transfer. It has failed, does not continue until
@@ -689,9 +751,6 @@ type Transfer struct {
 	// In a create call: if the transfer already exists, do not add it to completion_group. The response has this field
 	// if the transfer is not a member. Call AddTransfers once you decide to use it.
 	DeferJoin *bool `protobuf:"varint,290,opt,name=defer_join,json=deferJoin,proto3,oneof" json:"defer_join,omitempty"`
-	// Output only, and only in the response of a create call: the result is that of an earlier request,
-	// and the source may have changed since. Absent if a declared checksum identifies the content.
-	SourceNotAsked *bool `protobuf:"varint,300,opt,name=source_not_asked,json=sourceNotAsked,proto3,oneof" json:"source_not_asked,omitempty"`
 	// Output only: how many consecutive attempts found no network, or a full or unavailable destination. The transfer
 	// keeps waiting even if they exceed retries. With retry_for, attempts at an unavailable source count too.
 	Outages *int32 `protobuf:"varint,340,opt,name=outages,proto3,oneof" json:"outages,omitempty"`
@@ -1264,6 +1323,13 @@ func (x *Transfer) GetListId() string {
 	return ""
 }
 
+func (x *Transfer) GetListRun() string {
+	if x != nil && x.ListRun != nil {
+		return *x.ListRun
+	}
+	return ""
+}
+
 func (x *Transfer) GetLine() int32 {
 	if x != nil && x.Line != nil {
 		return *x.Line
@@ -1316,13 +1382,6 @@ func (x *Transfer) GetReplaceOtherUrl() bool {
 func (x *Transfer) GetDeferJoin() bool {
 	if x != nil && x.DeferJoin != nil {
 		return *x.DeferJoin
-	}
-	return false
-}
-
-func (x *Transfer) GetSourceNotAsked() bool {
-	if x != nil && x.SourceNotAsked != nil {
-		return *x.SourceNotAsked
 	}
 	return false
 }
@@ -3012,7 +3071,9 @@ type Error struct {
 	HostKey *string `protobuf:"bytes,150,opt,name=host_key,json=hostKey,proto3,oneof" json:"host_key,omitempty"`
 	// A stable word that refines the code; see docs/client.md. Most errors have none. Decide by code and
 	// reason, never by the message.
-	Reason        *string `protobuf:"bytes,160,opt,name=reason,proto3,oneof" json:"reason,omitempty"`
+	Reason *string `protobuf:"bytes,160,opt,name=reason,proto3,oneof" json:"reason,omitempty"`
+	// With the reasons other_options, other_source and other_version: the id of the unfinished transfer.
+	Transfer      *string `protobuf:"bytes,380,opt,name=transfer,proto3,oneof" json:"transfer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3099,6 +3160,13 @@ func (x *Error) GetHostKey() string {
 func (x *Error) GetReason() string {
 	if x != nil && x.Reason != nil {
 		return *x.Reason
+	}
+	return ""
+}
+
+func (x *Error) GetTransfer() string {
+	if x != nil && x.Transfer != nil {
+		return *x.Transfer
 	}
 	return ""
 }
@@ -3428,6 +3496,332 @@ func (x *CreateTransferResult) GetError() *Error {
 	return nil
 }
 
+type EnsureTransferRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required. Without an id, the server derives one from the source and the destination, and appends
+	// -2, -3 and so on if it needs another transfer. With an id, that is an id.conflict.
+	//
+	// Without if_exists and keep_identical, an existing file is kept if it has the declared checksum.
+	// The unmodified result of the same request is replaced if the source has changed.
+	Transfer      *Transfer      `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	Options       *EnsureOptions `protobuf:"bytes,2,opt,name=options,proto3" json:"options,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnsureTransferRequest) Reset() {
+	*x = EnsureTransferRequest{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnsureTransferRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnsureTransferRequest) ProtoMessage() {}
+
+func (x *EnsureTransferRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnsureTransferRequest.ProtoReflect.Descriptor instead.
+func (*EnsureTransferRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *EnsureTransferRequest) GetTransfer() *Transfer {
+	if x != nil {
+		return x.Transfer
+	}
+	return nil
+}
+
+func (x *EnsureTransferRequest) GetOptions() *EnsureOptions {
+	if x != nil {
+		return x.Options
+	}
+	return nil
+}
+
+// EnsureOptions apply to all transfers of a call.
+type EnsureOptions struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether to start or resume the transfer. True when absent.
+	Start *bool `protobuf:"varint,1,opt,name=start,proto3,oneof" json:"start,omitempty"`
+	// Replaces any existing file unless it is current. A file that no download wrote is current if it has
+	// the size of the source and is not older.
+	IfNewer bool `protobuf:"varint,2,opt,name=if_newer,json=ifNewer,proto3" json:"if_newer,omitempty"`
+	// Resumes from a local file that another program left at the destination.
+	ContinueFile bool `protobuf:"varint,3,opt,name=continue_file,json=continueFile,proto3" json:"continue_file,omitempty"`
+	// The caller does not wait for the transfer, so the call waits only briefly for a source.
+	Detached      bool `protobuf:"varint,4,opt,name=detached,proto3" json:"detached,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnsureOptions) Reset() {
+	*x = EnsureOptions{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnsureOptions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnsureOptions) ProtoMessage() {}
+
+func (x *EnsureOptions) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnsureOptions.ProtoReflect.Descriptor instead.
+func (*EnsureOptions) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *EnsureOptions) GetStart() bool {
+	if x != nil && x.Start != nil {
+		return *x.Start
+	}
+	return false
+}
+
+func (x *EnsureOptions) GetIfNewer() bool {
+	if x != nil {
+		return x.IfNewer
+	}
+	return false
+}
+
+func (x *EnsureOptions) GetContinueFile() bool {
+	if x != nil {
+		return x.ContinueFile
+	}
+	return false
+}
+
+func (x *EnsureOptions) GetDetached() bool {
+	if x != nil {
+		return x.Detached
+	}
+	return false
+}
+
+type EnsureTransferResponse struct {
+	state    protoimpl.MessageState         `protogen:"open.v1"`
+	Transfer *Transfer                      `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	Outcome  EnsureTransferResponse_Outcome `protobuf:"varint,2,opt,name=outcome,proto3,enum=godwit.v1.EnsureTransferResponse_Outcome" json:"outcome,omitempty"`
+	// With CURRENT: the source of a download confirmed that it has not changed.
+	SourceUnchanged bool `protobuf:"varint,3,opt,name=source_unchanged,json=sourceUnchanged,proto3" json:"source_unchanged,omitempty"`
+	// An earlier transfer of the same request that the call canceled; see its cancel_reason.
+	Canceled *Transfer `protobuf:"bytes,4,opt,name=canceled,proto3" json:"canceled,omitempty"`
+	// Only in the response of EnsureTransfers, in place of the other fields.
+	Error *Error `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
+	// With JOINED or RESUMED: the transfer discarded its partial data, because the request is for another file.
+	Restarted     bool `protobuf:"varint,6,opt,name=restarted,proto3" json:"restarted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnsureTransferResponse) Reset() {
+	*x = EnsureTransferResponse{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnsureTransferResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnsureTransferResponse) ProtoMessage() {}
+
+func (x *EnsureTransferResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnsureTransferResponse.ProtoReflect.Descriptor instead.
+func (*EnsureTransferResponse) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *EnsureTransferResponse) GetTransfer() *Transfer {
+	if x != nil {
+		return x.Transfer
+	}
+	return nil
+}
+
+func (x *EnsureTransferResponse) GetOutcome() EnsureTransferResponse_Outcome {
+	if x != nil {
+		return x.Outcome
+	}
+	return EnsureTransferResponse_OUTCOME_UNSPECIFIED
+}
+
+func (x *EnsureTransferResponse) GetSourceUnchanged() bool {
+	if x != nil {
+		return x.SourceUnchanged
+	}
+	return false
+}
+
+func (x *EnsureTransferResponse) GetCanceled() *Transfer {
+	if x != nil {
+		return x.Canceled
+	}
+	return nil
+}
+
+func (x *EnsureTransferResponse) GetError() *Error {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+func (x *EnsureTransferResponse) GetRestarted() bool {
+	if x != nil {
+		return x.Restarted
+	}
+	return false
+}
+
+type EnsureTransfersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 1000.
+	Transfers []*Transfer    `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
+	Options   *EnsureOptions `protobuf:"bytes,2,opt,name=options,proto3" json:"options,omitempty"`
+	// The server may reduce a transfer with nothing to report to its id, status and sizes.
+	Brief         bool `protobuf:"varint,3,opt,name=brief,proto3" json:"brief,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnsureTransfersRequest) Reset() {
+	*x = EnsureTransfersRequest{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnsureTransfersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnsureTransfersRequest) ProtoMessage() {}
+
+func (x *EnsureTransfersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnsureTransfersRequest.ProtoReflect.Descriptor instead.
+func (*EnsureTransfersRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *EnsureTransfersRequest) GetTransfers() []*Transfer {
+	if x != nil {
+		return x.Transfers
+	}
+	return nil
+}
+
+func (x *EnsureTransfersRequest) GetOptions() *EnsureOptions {
+	if x != nil {
+		return x.Options
+	}
+	return nil
+}
+
+func (x *EnsureTransfersRequest) GetBrief() bool {
+	if x != nil {
+		return x.Brief
+	}
+	return false
+}
+
+type EnsureTransfersResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The result for each transfer, in the order of the request.
+	Results       []*EnsureTransferResponse `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnsureTransfersResponse) Reset() {
+	*x = EnsureTransfersResponse{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnsureTransfersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnsureTransfersResponse) ProtoMessage() {}
+
+func (x *EnsureTransfersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnsureTransfersResponse.ProtoReflect.Descriptor instead.
+func (*EnsureTransfersResponse) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *EnsureTransfersResponse) GetResults() []*EnsureTransferResponse {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
 type GetTransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
@@ -3438,7 +3832,7 @@ type GetTransferRequest struct {
 
 func (x *GetTransferRequest) Reset() {
 	*x = GetTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3450,7 +3844,7 @@ func (x *GetTransferRequest) String() string {
 func (*GetTransferRequest) ProtoMessage() {}
 
 func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3463,7 +3857,7 @@ func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferRequest.ProtoReflect.Descriptor instead.
 func (*GetTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{26}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetTransferRequest) GetId() string {
@@ -3521,7 +3915,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3927,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3940,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{27}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListTransfersRequest) GetPageSize() int32 {
@@ -3702,7 +4096,7 @@ type ListTransfersResponse struct {
 
 func (x *ListTransfersResponse) Reset() {
 	*x = ListTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3714,7 +4108,7 @@ func (x *ListTransfersResponse) String() string {
 func (*ListTransfersResponse) ProtoMessage() {}
 
 func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3727,7 +4121,7 @@ func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersResponse.ProtoReflect.Descriptor instead.
 func (*ListTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{28}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListTransfersResponse) GetTransfers() []*Transfer {
@@ -3759,7 +4153,7 @@ type GetSummaryRequest struct {
 
 func (x *GetSummaryRequest) Reset() {
 	*x = GetSummaryRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +4165,7 @@ func (x *GetSummaryRequest) String() string {
 func (*GetSummaryRequest) ProtoMessage() {}
 
 func (x *GetSummaryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3784,7 +4178,7 @@ func (x *GetSummaryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSummaryRequest.ProtoReflect.Descriptor instead.
 func (*GetSummaryRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{29}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{34}
 }
 
 // Summary has the counts and rates of the cluster.
@@ -3815,7 +4209,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +4221,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +4234,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{30}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Summary) GetTransfers() map[string]int32 {
@@ -3915,7 +4309,7 @@ type RateHistory struct {
 
 func (x *RateHistory) Reset() {
 	*x = RateHistory{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3927,7 +4321,7 @@ func (x *RateHistory) String() string {
 func (*RateHistory) ProtoMessage() {}
 
 func (x *RateHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3940,7 +4334,7 @@ func (x *RateHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateHistory.ProtoReflect.Descriptor instead.
 func (*RateHistory) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{31}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RateHistory) GetEndTime() *timestamppb.Timestamp {
@@ -4004,7 +4398,7 @@ type UpdateTransferRequest struct {
 
 func (x *UpdateTransferRequest) Reset() {
 	*x = UpdateTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4016,7 +4410,7 @@ func (x *UpdateTransferRequest) String() string {
 func (*UpdateTransferRequest) ProtoMessage() {}
 
 func (x *UpdateTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4029,7 +4423,7 @@ func (x *UpdateTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTransferRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{32}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UpdateTransferRequest) GetId() string {
@@ -4168,7 +4562,7 @@ type StartTransferRequest struct {
 
 func (x *StartTransferRequest) Reset() {
 	*x = StartTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4180,7 +4574,7 @@ func (x *StartTransferRequest) String() string {
 func (*StartTransferRequest) ProtoMessage() {}
 
 func (x *StartTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4193,7 +4587,7 @@ func (x *StartTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTransferRequest.ProtoReflect.Descriptor instead.
 func (*StartTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{33}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StartTransferRequest) GetId() string {
@@ -4217,7 +4611,7 @@ type PauseTransferRequest struct {
 
 func (x *PauseTransferRequest) Reset() {
 	*x = PauseTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4229,7 +4623,7 @@ func (x *PauseTransferRequest) String() string {
 func (*PauseTransferRequest) ProtoMessage() {}
 
 func (x *PauseTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4242,7 +4636,7 @@ func (x *PauseTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseTransferRequest.ProtoReflect.Descriptor instead.
 func (*PauseTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{34}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PauseTransferRequest) GetId() string {
@@ -4269,7 +4663,7 @@ type ResumeTransferRequest struct {
 
 func (x *ResumeTransferRequest) Reset() {
 	*x = ResumeTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4675,7 @@ func (x *ResumeTransferRequest) String() string {
 func (*ResumeTransferRequest) ProtoMessage() {}
 
 func (x *ResumeTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4688,7 @@ func (x *ResumeTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeTransferRequest.ProtoReflect.Descriptor instead.
 func (*ResumeTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{35}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ResumeTransferRequest) GetId() string {
@@ -4315,7 +4709,7 @@ type CancelTransferRequest struct {
 
 func (x *CancelTransferRequest) Reset() {
 	*x = CancelTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4327,7 +4721,7 @@ func (x *CancelTransferRequest) String() string {
 func (*CancelTransferRequest) ProtoMessage() {}
 
 func (x *CancelTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4340,7 +4734,7 @@ func (x *CancelTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTransferRequest.ProtoReflect.Descriptor instead.
 func (*CancelTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{36}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CancelTransferRequest) GetId() string {
@@ -4370,7 +4764,7 @@ type RetryTransferRequest struct {
 
 func (x *RetryTransferRequest) Reset() {
 	*x = RetryTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4382,7 +4776,7 @@ func (x *RetryTransferRequest) String() string {
 func (*RetryTransferRequest) ProtoMessage() {}
 
 func (x *RetryTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4395,7 +4789,7 @@ func (x *RetryTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryTransferRequest.ProtoReflect.Descriptor instead.
 func (*RetryTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{37}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RetryTransferRequest) GetId() string {
@@ -4422,7 +4816,7 @@ type AcknowledgeTransferRequest struct {
 
 func (x *AcknowledgeTransferRequest) Reset() {
 	*x = AcknowledgeTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4434,7 +4828,7 @@ func (x *AcknowledgeTransferRequest) String() string {
 func (*AcknowledgeTransferRequest) ProtoMessage() {}
 
 func (x *AcknowledgeTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4447,7 +4841,7 @@ func (x *AcknowledgeTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeTransferRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AcknowledgeTransferRequest) GetId() string {
@@ -4467,7 +4861,7 @@ type DeleteTransferRequest struct {
 
 func (x *DeleteTransferRequest) Reset() {
 	*x = DeleteTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4479,7 +4873,7 @@ func (x *DeleteTransferRequest) String() string {
 func (*DeleteTransferRequest) ProtoMessage() {}
 
 func (x *DeleteTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4492,7 +4886,7 @@ func (x *DeleteTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTransferRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DeleteTransferRequest) GetId() string {
@@ -4510,7 +4904,7 @@ type DeleteTransferResponse struct {
 
 func (x *DeleteTransferResponse) Reset() {
 	*x = DeleteTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4522,7 +4916,7 @@ func (x *DeleteTransferResponse) String() string {
 func (*DeleteTransferResponse) ProtoMessage() {}
 
 func (x *DeleteTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4535,7 +4929,7 @@ func (x *DeleteTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTransferResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{45}
 }
 
 type BulkTransfersRequest struct {
@@ -4557,7 +4951,7 @@ type BulkTransfersRequest struct {
 
 func (x *BulkTransfersRequest) Reset() {
 	*x = BulkTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4569,7 +4963,7 @@ func (x *BulkTransfersRequest) String() string {
 func (*BulkTransfersRequest) ProtoMessage() {}
 
 func (x *BulkTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4582,7 +4976,7 @@ func (x *BulkTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkTransfersRequest.ProtoReflect.Descriptor instead.
 func (*BulkTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BulkTransfersRequest) GetAction() BulkTransfersRequest_Action {
@@ -4638,7 +5032,7 @@ type BulkTransfersResponse struct {
 
 func (x *BulkTransfersResponse) Reset() {
 	*x = BulkTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4650,7 +5044,7 @@ func (x *BulkTransfersResponse) String() string {
 func (*BulkTransfersResponse) ProtoMessage() {}
 
 func (x *BulkTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4663,7 +5057,7 @@ func (x *BulkTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkTransfersResponse.ProtoReflect.Descriptor instead.
 func (*BulkTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{42}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BulkTransfersResponse) GetMatched() int32 {
@@ -4718,7 +5112,7 @@ type WatchTransfersRequest struct {
 
 func (x *WatchTransfersRequest) Reset() {
 	*x = WatchTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4730,7 +5124,7 @@ func (x *WatchTransfersRequest) String() string {
 func (*WatchTransfersRequest) ProtoMessage() {}
 
 func (x *WatchTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4743,7 +5137,7 @@ func (x *WatchTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTransfersRequest.ProtoReflect.Descriptor instead.
 func (*WatchTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{43}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *WatchTransfersRequest) GetIds() []string {
@@ -4781,7 +5175,7 @@ type WatchTransfersResponse struct {
 
 func (x *WatchTransfersResponse) Reset() {
 	*x = WatchTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4793,7 +5187,7 @@ func (x *WatchTransfersResponse) String() string {
 func (*WatchTransfersResponse) ProtoMessage() {}
 
 func (x *WatchTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4806,7 +5200,7 @@ func (x *WatchTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTransfersResponse.ProtoReflect.Descriptor instead.
 func (*WatchTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{44}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *WatchTransfersResponse) GetTransfer() *Transfer {
@@ -4839,7 +5233,7 @@ type SpoolSourceRequest struct {
 
 func (x *SpoolSourceRequest) Reset() {
 	*x = SpoolSourceRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +5245,7 @@ func (x *SpoolSourceRequest) String() string {
 func (*SpoolSourceRequest) ProtoMessage() {}
 
 func (x *SpoolSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +5258,7 @@ func (x *SpoolSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolSourceRequest.ProtoReflect.Descriptor instead.
 func (*SpoolSourceRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{45}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SpoolSourceRequest) GetData() []byte {
@@ -4885,7 +5279,7 @@ type SpoolSourceResponse struct {
 
 func (x *SpoolSourceResponse) Reset() {
 	*x = SpoolSourceResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4897,7 +5291,7 @@ func (x *SpoolSourceResponse) String() string {
 func (*SpoolSourceResponse) ProtoMessage() {}
 
 func (x *SpoolSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4910,7 +5304,7 @@ func (x *SpoolSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolSourceResponse.ProtoReflect.Descriptor instead.
 func (*SpoolSourceResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SpoolSourceResponse) GetUrl() string {
@@ -4938,7 +5332,7 @@ type ReadTransferRequest struct {
 
 func (x *ReadTransferRequest) Reset() {
 	*x = ReadTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4950,7 +5344,7 @@ func (x *ReadTransferRequest) String() string {
 func (*ReadTransferRequest) ProtoMessage() {}
 
 func (x *ReadTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4963,7 +5357,7 @@ func (x *ReadTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadTransferRequest.ProtoReflect.Descriptor instead.
 func (*ReadTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{47}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReadTransferRequest) GetId() string {
@@ -4989,7 +5383,7 @@ type ReadTransferResponse struct {
 
 func (x *ReadTransferResponse) Reset() {
 	*x = ReadTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5395,7 @@ func (x *ReadTransferResponse) String() string {
 func (*ReadTransferResponse) ProtoMessage() {}
 
 func (x *ReadTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5408,7 @@ func (x *ReadTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadTransferResponse.ProtoReflect.Descriptor instead.
 func (*ReadTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{48}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ReadTransferResponse) GetData() []byte {
@@ -5039,7 +5433,7 @@ type LinkContentRequest struct {
 
 func (x *LinkContentRequest) Reset() {
 	*x = LinkContentRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5051,7 +5445,7 @@ func (x *LinkContentRequest) String() string {
 func (*LinkContentRequest) ProtoMessage() {}
 
 func (x *LinkContentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5064,7 +5458,7 @@ func (x *LinkContentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkContentRequest.ProtoReflect.Descriptor instead.
 func (*LinkContentRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{49}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *LinkContentRequest) GetId() string {
@@ -5099,7 +5493,7 @@ type LinkContentResponse struct {
 
 func (x *LinkContentResponse) Reset() {
 	*x = LinkContentResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5111,7 +5505,7 @@ func (x *LinkContentResponse) String() string {
 func (*LinkContentResponse) ProtoMessage() {}
 
 func (x *LinkContentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5124,7 +5518,7 @@ func (x *LinkContentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkContentResponse.ProtoReflect.Descriptor instead.
 func (*LinkContentResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LinkContentResponse) GetPath() string {
@@ -5157,7 +5551,7 @@ type InspectSourceRequest struct {
 
 func (x *InspectSourceRequest) Reset() {
 	*x = InspectSourceRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5169,7 +5563,7 @@ func (x *InspectSourceRequest) String() string {
 func (*InspectSourceRequest) ProtoMessage() {}
 
 func (x *InspectSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5182,7 +5576,7 @@ func (x *InspectSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSourceRequest.ProtoReflect.Descriptor instead.
 func (*InspectSourceRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *InspectSourceRequest) GetTransfer() *Transfer {
@@ -5231,7 +5625,7 @@ type InspectSourceResponse struct {
 
 func (x *InspectSourceResponse) Reset() {
 	*x = InspectSourceResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5243,7 +5637,7 @@ func (x *InspectSourceResponse) String() string {
 func (*InspectSourceResponse) ProtoMessage() {}
 
 func (x *InspectSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5256,7 +5650,7 @@ func (x *InspectSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSourceResponse.ProtoReflect.Descriptor instead.
 func (*InspectSourceResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *InspectSourceResponse) GetResponse() *Response {
@@ -5325,7 +5719,7 @@ type FindResultRequest struct {
 
 func (x *FindResultRequest) Reset() {
 	*x = FindResultRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5337,7 +5731,7 @@ func (x *FindResultRequest) String() string {
 func (*FindResultRequest) ProtoMessage() {}
 
 func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5350,7 +5744,7 @@ func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResultRequest.ProtoReflect.Descriptor instead.
 func (*FindResultRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FindResultRequest) GetTransfer() *Transfer {
@@ -5389,7 +5783,7 @@ type FindResultResponse struct {
 
 func (x *FindResultResponse) Reset() {
 	*x = FindResultResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5401,7 +5795,7 @@ func (x *FindResultResponse) String() string {
 func (*FindResultResponse) ProtoMessage() {}
 
 func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5414,7 +5808,7 @@ func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResultResponse.ProtoReflect.Descriptor instead.
 func (*FindResultResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{54}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *FindResultResponse) GetTransfer() *Transfer {
@@ -5441,7 +5835,7 @@ type ExplainTransferRequest struct {
 
 func (x *ExplainTransferRequest) Reset() {
 	*x = ExplainTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5453,7 +5847,7 @@ func (x *ExplainTransferRequest) String() string {
 func (*ExplainTransferRequest) ProtoMessage() {}
 
 func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5466,7 +5860,7 @@ func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferRequest.ProtoReflect.Descriptor instead.
 func (*ExplainTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{55}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExplainTransferRequest) GetId() string {
@@ -5487,7 +5881,7 @@ type ExplainTransferResponse struct {
 
 func (x *ExplainTransferResponse) Reset() {
 	*x = ExplainTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[56]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5499,7 +5893,7 @@ func (x *ExplainTransferResponse) String() string {
 func (*ExplainTransferResponse) ProtoMessage() {}
 
 func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[56]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5512,7 +5906,7 @@ func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferResponse.ProtoReflect.Descriptor instead.
 func (*ExplainTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{56}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ExplainTransferResponse) GetTransfer() *Transfer {
@@ -5533,7 +5927,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfe#\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x81$\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5627,18 +6021,18 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vrefuse_page\x18\xa2\x01 \x01(\bH\n" +
 	"R\n" +
 	"refusePage\x88\x01\x01\x12\x1d\n" +
-	"\alist_id\x18\xa9\x01 \x01(\tH\vR\x06listId\x88\x01\x01\x12\x18\n" +
-	"\x04line\x18\xa3\x01 \x01(\x05H\fR\x04line\x88\x01\x01\x12/\n" +
+	"\alist_id\x18\xa9\x01 \x01(\tH\vR\x06listId\x88\x01\x01\x12\x1f\n" +
+	"\blist_run\x18\xfc\x02 \x01(\tH\fR\alistRun\x88\x01\x01\x12\x18\n" +
+	"\x04line\x18\xa3\x01 \x01(\x05H\rR\x04line\x88\x01\x01\x12/\n" +
 	"\tattention\x18\xa4\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12!\n" +
-	"\tauto_name\x18\xbe\x01 \x01(\bH\rR\bautoName\x88\x01\x01\x12#\n" +
+	"\tauto_name\x18\xbe\x01 \x01(\bH\x0eR\bautoName\x88\x01\x01\x12#\n" +
 	"\n" +
-	"name_later\x18\xe6\x01 \x01(\bH\x0eR\tnameLater\x88\x01\x01\x12\x1e\n" +
-	"\astalled\x18\xfa\x01 \x01(\bH\x0fR\astalled\x88\x01\x01\x12\"\n" +
-	"\tdisplaced\x18\xfb\x01 \x01(\tH\x10R\tdisplaced\x88\x01\x01\x120\n" +
-	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x11R\x0freplaceOtherUrl\x88\x01\x01\x12#\n" +
+	"name_later\x18\xe6\x01 \x01(\bH\x0fR\tnameLater\x88\x01\x01\x12\x1e\n" +
+	"\astalled\x18\xfa\x01 \x01(\bH\x10R\astalled\x88\x01\x01\x12\"\n" +
+	"\tdisplaced\x18\xfb\x01 \x01(\tH\x11R\tdisplaced\x88\x01\x01\x120\n" +
+	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x12R\x0freplaceOtherUrl\x88\x01\x01\x12#\n" +
 	"\n" +
-	"defer_join\x18\xa2\x02 \x01(\bH\x12R\tdeferJoin\x88\x01\x01\x12.\n" +
-	"\x10source_not_asked\x18\xac\x02 \x01(\bH\x13R\x0esourceNotAsked\x88\x01\x01\x12\x1e\n" +
+	"defer_join\x18\xa2\x02 \x01(\bH\x13R\tdeferJoin\x88\x01\x01\x12\x1e\n" +
 	"\aoutages\x18\xd4\x02 \x01(\x05H\x14R\aoutages\x88\x01\x01\x126\n" +
 	"\x14queue_if_unavailable\x18\xd5\x02 \x01(\bH\x15R\x12queueIfUnavailable\x88\x01\x01\x12%\n" +
 	"\vwindow_size\x18\xf2\x02 \x01(\x03H\x16R\n" +
@@ -5686,7 +6080,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\t_max_sizeB\x0e\n" +
 	"\f_refuse_pageB\n" +
 	"\n" +
-	"\b_list_idB\a\n" +
+	"\b_list_idB\v\n" +
+	"\t_list_runB\a\n" +
 	"\x05_lineB\f\n" +
 	"\n" +
 	"_auto_nameB\r\n" +
@@ -5696,13 +6091,12 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"_displacedB\x14\n" +
 	"\x12_replace_other_urlB\r\n" +
-	"\v_defer_joinB\x13\n" +
-	"\x11_source_not_askedB\n" +
+	"\v_defer_joinB\n" +
 	"\n" +
 	"\b_outagesB\x17\n" +
 	"\x15_queue_if_unavailableB\x0e\n" +
 	"\f_window_sizeB\x11\n" +
-	"\x0f_keep_identical\"\xb8\x04\n" +
+	"\x0f_keep_identicalJ\x06\b\xac\x02\x10\xad\x02R\x10source_not_asked\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -5884,7 +6278,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tresumable\x18\x04 \x01(\bR\tresumable\x12\x1d\n" +
 	"\n" +
 	"body_bytes\x18\x05 \x01(\x03R\tbodyBytes\x12%\n" +
-	"\x0ebody_truncated\x18\x06 \x01(\bR\rbodyTruncated\"\xbb\x02\n" +
+	"\x0ebody_truncated\x18\x06 \x01(\bR\rbodyTruncated\"\xea\x02\n" +
 	"\x05Error\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x18\n" +
@@ -5894,10 +6288,12 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vretry_after\x18\x06 \x01(\v2\x19.google.protobuf.DurationH\x00R\n" +
 	"retryAfter\x88\x01\x01\x12\x1f\n" +
 	"\bhost_key\x18\x96\x01 \x01(\tH\x01R\ahostKey\x88\x01\x01\x12\x1c\n" +
-	"\x06reason\x18\xa0\x01 \x01(\tH\x02R\x06reason\x88\x01\x01B\x0e\n" +
+	"\x06reason\x18\xa0\x01 \x01(\tH\x02R\x06reason\x88\x01\x01\x12 \n" +
+	"\btransfer\x18\xfc\x02 \x01(\tH\x03R\btransfer\x88\x01\x01B\x0e\n" +
 	"\f_retry_afterB\v\n" +
 	"\t_host_keyB\t\n" +
-	"\a_reason\"\xd2\x01\n" +
+	"\a_reasonB\v\n" +
+	"\t_transfer\"\xd2\x01\n" +
 	"\tChecksums\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x1c\n" +
 	"\tcrc64nvme\x18\x02 \x01(\tR\tcrc64nvme\x12\x1b\n" +
@@ -5924,7 +6320,36 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\aresults\x18\x01 \x03(\v2\x1f.godwit.v1.CreateTransferResultR\aresults\"o\n" +
 	"\x14CreateTransferResult\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12&\n" +
-	"\x05error\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05error\"$\n" +
+	"\x05error\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05error\"|\n" +
+	"\x15EnsureTransferRequest\x12/\n" +
+	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x122\n" +
+	"\aoptions\x18\x02 \x01(\v2\x18.godwit.v1.EnsureOptionsR\aoptions\"\x90\x01\n" +
+	"\rEnsureOptions\x12\x19\n" +
+	"\x05start\x18\x01 \x01(\bH\x00R\x05start\x88\x01\x01\x12\x19\n" +
+	"\bif_newer\x18\x02 \x01(\bR\aifNewer\x12#\n" +
+	"\rcontinue_file\x18\x03 \x01(\bR\fcontinueFile\x12\x1a\n" +
+	"\bdetached\x18\x04 \x01(\bR\bdetachedB\b\n" +
+	"\x06_start\"\x87\x03\n" +
+	"\x16EnsureTransferResponse\x12/\n" +
+	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12C\n" +
+	"\aoutcome\x18\x02 \x01(\x0e2).godwit.v1.EnsureTransferResponse.OutcomeR\aoutcome\x12)\n" +
+	"\x10source_unchanged\x18\x03 \x01(\bR\x0fsourceUnchanged\x12/\n" +
+	"\bcanceled\x18\x04 \x01(\v2\x13.godwit.v1.TransferR\bcanceled\x12&\n" +
+	"\x05error\x18\x05 \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12\x1c\n" +
+	"\trestarted\x18\x06 \x01(\bR\trestarted\"U\n" +
+	"\aOutcome\x12\x17\n" +
+	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aCREATED\x10\x01\x12\n" +
+	"\n" +
+	"\x06JOINED\x10\x02\x12\v\n" +
+	"\aRESUMED\x10\x03\x12\v\n" +
+	"\aCURRENT\x10\x04\"\x95\x01\n" +
+	"\x16EnsureTransfersRequest\x121\n" +
+	"\ttransfers\x18\x01 \x03(\v2\x13.godwit.v1.TransferR\ttransfers\x122\n" +
+	"\aoptions\x18\x02 \x01(\v2\x18.godwit.v1.EnsureOptionsR\aoptions\x12\x14\n" +
+	"\x05brief\x18\x03 \x01(\bR\x05brief\"V\n" +
+	"\x17EnsureTransfersResponse\x12;\n" +
+	"\aresults\x18\x01 \x03(\v2!.godwit.v1.EnsureTransferResponseR\aresults\"$\n" +
 	"\x12GetTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\xc7\x06\n" +
 	"\x14ListTransfersRequest\x12\x1b\n" +
@@ -6118,10 +6543,12 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"d\n" +
 	"\x17ExplainTransferResponse\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12\x18\n" +
-	"\areasons\x18\x02 \x03(\tR\areasons2\xb2\r\n" +
+	"\areasons\x18\x02 \x03(\tR\areasons2\xe7\x0e\n" +
 	"\x0fTransferService\x12I\n" +
 	"\x0eCreateTransfer\x12 .godwit.v1.CreateTransferRequest\x1a\x13.godwit.v1.Transfer\"\x00\x12Z\n" +
-	"\x0fCreateTransfers\x12!.godwit.v1.CreateTransfersRequest\x1a\".godwit.v1.CreateTransfersResponse\"\x00\x12F\n" +
+	"\x0fCreateTransfers\x12!.godwit.v1.CreateTransfersRequest\x1a\".godwit.v1.CreateTransfersResponse\"\x00\x12W\n" +
+	"\x0eEnsureTransfer\x12 .godwit.v1.EnsureTransferRequest\x1a!.godwit.v1.EnsureTransferResponse\"\x00\x12Z\n" +
+	"\x0fEnsureTransfers\x12!.godwit.v1.EnsureTransfersRequest\x1a\".godwit.v1.EnsureTransfersResponse\"\x00\x12F\n" +
 	"\vGetTransfer\x12\x1d.godwit.v1.GetTransferRequest\x1a\x13.godwit.v1.Transfer\"\x03\x90\x02\x01\x12W\n" +
 	"\rListTransfers\x12\x1f.godwit.v1.ListTransfersRequest\x1a .godwit.v1.ListTransfersResponse\"\x03\x90\x02\x01\x12C\n" +
 	"\n" +
@@ -6156,228 +6583,247 @@ func file_godwit_v1_transfer_proto_rawDescGZIP() []byte {
 	return file_godwit_v1_transfer_proto_rawDescData
 }
 
-var file_godwit_v1_transfer_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_godwit_v1_transfer_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_godwit_v1_transfer_proto_goTypes = []any{
-	(Transfer_Direction)(0),            // 0: godwit.v1.Transfer.Direction
-	(Transfer_Status)(0),               // 1: godwit.v1.Transfer.Status
-	(Transfer_PauseReason)(0),          // 2: godwit.v1.Transfer.PauseReason
-	(Webhook_Format)(0),                // 3: godwit.v1.Webhook.Format
-	(PriorityClass_Priority)(0),        // 4: godwit.v1.PriorityClass.Priority
-	(CostClass_CostPolicy)(0),          // 5: godwit.v1.CostClass.CostPolicy
-	(ExistsPolicy_IfExists)(0),         // 6: godwit.v1.ExistsPolicy.IfExists
-	(BulkTransfersRequest_Action)(0),   // 7: godwit.v1.BulkTransfersRequest.Action
-	(*Transfer)(nil),                   // 8: godwit.v1.Transfer
-	(*Network)(nil),                    // 9: godwit.v1.Network
-	(*Upload)(nil),                     // 10: godwit.v1.Upload
-	(*Form)(nil),                       // 11: godwit.v1.Form
-	(*FormPart)(nil),                   // 12: godwit.v1.FormPart
-	(*Presigned)(nil),                  // 13: godwit.v1.Presigned
-	(*Attempt)(nil),                    // 14: godwit.v1.Attempt
-	(*Webhook)(nil),                    // 15: godwit.v1.Webhook
-	(*Notification)(nil),               // 16: godwit.v1.Notification
-	(*PriorityClass)(nil),              // 17: godwit.v1.PriorityClass
-	(*CostClass)(nil),                  // 18: godwit.v1.CostClass
-	(*ExistsPolicy)(nil),               // 19: godwit.v1.ExistsPolicy
-	(*Endpoint)(nil),                   // 20: godwit.v1.Endpoint
-	(*HostLimits)(nil),                 // 21: godwit.v1.HostLimits
-	(*S3Settings)(nil),                 // 22: godwit.v1.S3Settings
-	(*Header)(nil),                     // 23: godwit.v1.Header
-	(*Progress)(nil),                   // 24: godwit.v1.Progress
-	(*Range)(nil),                      // 25: godwit.v1.Range
-	(*Owner)(nil),                      // 26: godwit.v1.Owner
-	(*Response)(nil),                   // 27: godwit.v1.Response
-	(*Error)(nil),                      // 28: godwit.v1.Error
-	(*Checksums)(nil),                  // 29: godwit.v1.Checksums
-	(*CreateTransferRequest)(nil),      // 30: godwit.v1.CreateTransferRequest
-	(*CreateTransfersRequest)(nil),     // 31: godwit.v1.CreateTransfersRequest
-	(*CreateTransfersResponse)(nil),    // 32: godwit.v1.CreateTransfersResponse
-	(*CreateTransferResult)(nil),       // 33: godwit.v1.CreateTransferResult
-	(*GetTransferRequest)(nil),         // 34: godwit.v1.GetTransferRequest
-	(*ListTransfersRequest)(nil),       // 35: godwit.v1.ListTransfersRequest
-	(*ListTransfersResponse)(nil),      // 36: godwit.v1.ListTransfersResponse
-	(*GetSummaryRequest)(nil),          // 37: godwit.v1.GetSummaryRequest
-	(*Summary)(nil),                    // 38: godwit.v1.Summary
-	(*RateHistory)(nil),                // 39: godwit.v1.RateHistory
-	(*UpdateTransferRequest)(nil),      // 40: godwit.v1.UpdateTransferRequest
-	(*StartTransferRequest)(nil),       // 41: godwit.v1.StartTransferRequest
-	(*PauseTransferRequest)(nil),       // 42: godwit.v1.PauseTransferRequest
-	(*ResumeTransferRequest)(nil),      // 43: godwit.v1.ResumeTransferRequest
-	(*CancelTransferRequest)(nil),      // 44: godwit.v1.CancelTransferRequest
-	(*RetryTransferRequest)(nil),       // 45: godwit.v1.RetryTransferRequest
-	(*AcknowledgeTransferRequest)(nil), // 46: godwit.v1.AcknowledgeTransferRequest
-	(*DeleteTransferRequest)(nil),      // 47: godwit.v1.DeleteTransferRequest
-	(*DeleteTransferResponse)(nil),     // 48: godwit.v1.DeleteTransferResponse
-	(*BulkTransfersRequest)(nil),       // 49: godwit.v1.BulkTransfersRequest
-	(*BulkTransfersResponse)(nil),      // 50: godwit.v1.BulkTransfersResponse
-	(*WatchTransfersRequest)(nil),      // 51: godwit.v1.WatchTransfersRequest
-	(*WatchTransfersResponse)(nil),     // 52: godwit.v1.WatchTransfersResponse
-	(*SpoolSourceRequest)(nil),         // 53: godwit.v1.SpoolSourceRequest
-	(*SpoolSourceResponse)(nil),        // 54: godwit.v1.SpoolSourceResponse
-	(*ReadTransferRequest)(nil),        // 55: godwit.v1.ReadTransferRequest
-	(*ReadTransferResponse)(nil),       // 56: godwit.v1.ReadTransferResponse
-	(*LinkContentRequest)(nil),         // 57: godwit.v1.LinkContentRequest
-	(*LinkContentResponse)(nil),        // 58: godwit.v1.LinkContentResponse
-	(*InspectSourceRequest)(nil),       // 59: godwit.v1.InspectSourceRequest
-	(*InspectSourceResponse)(nil),      // 60: godwit.v1.InspectSourceResponse
-	(*FindResultRequest)(nil),          // 61: godwit.v1.FindResultRequest
-	(*FindResultResponse)(nil),         // 62: godwit.v1.FindResultResponse
-	(*ExplainTransferRequest)(nil),     // 63: godwit.v1.ExplainTransferRequest
-	(*ExplainTransferResponse)(nil),    // 64: godwit.v1.ExplainTransferResponse
-	nil,                                // 65: godwit.v1.Transfer.LabelsEntry
-	nil,                                // 66: godwit.v1.ListTransfersRequest.LabelsEntry
-	nil,                                // 67: godwit.v1.Summary.TransfersEntry
-	nil,                                // 68: godwit.v1.Summary.RatesEntry
-	nil,                                // 69: godwit.v1.Summary.AttentionCodesEntry
-	nil,                                // 70: godwit.v1.BulkTransfersResponse.RefusedEntry
-	(*timestamppb.Timestamp)(nil),      // 71: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 72: google.protobuf.Duration
+	(Transfer_Direction)(0),             // 0: godwit.v1.Transfer.Direction
+	(Transfer_Status)(0),                // 1: godwit.v1.Transfer.Status
+	(Transfer_PauseReason)(0),           // 2: godwit.v1.Transfer.PauseReason
+	(Webhook_Format)(0),                 // 3: godwit.v1.Webhook.Format
+	(PriorityClass_Priority)(0),         // 4: godwit.v1.PriorityClass.Priority
+	(CostClass_CostPolicy)(0),           // 5: godwit.v1.CostClass.CostPolicy
+	(ExistsPolicy_IfExists)(0),          // 6: godwit.v1.ExistsPolicy.IfExists
+	(EnsureTransferResponse_Outcome)(0), // 7: godwit.v1.EnsureTransferResponse.Outcome
+	(BulkTransfersRequest_Action)(0),    // 8: godwit.v1.BulkTransfersRequest.Action
+	(*Transfer)(nil),                    // 9: godwit.v1.Transfer
+	(*Network)(nil),                     // 10: godwit.v1.Network
+	(*Upload)(nil),                      // 11: godwit.v1.Upload
+	(*Form)(nil),                        // 12: godwit.v1.Form
+	(*FormPart)(nil),                    // 13: godwit.v1.FormPart
+	(*Presigned)(nil),                   // 14: godwit.v1.Presigned
+	(*Attempt)(nil),                     // 15: godwit.v1.Attempt
+	(*Webhook)(nil),                     // 16: godwit.v1.Webhook
+	(*Notification)(nil),                // 17: godwit.v1.Notification
+	(*PriorityClass)(nil),               // 18: godwit.v1.PriorityClass
+	(*CostClass)(nil),                   // 19: godwit.v1.CostClass
+	(*ExistsPolicy)(nil),                // 20: godwit.v1.ExistsPolicy
+	(*Endpoint)(nil),                    // 21: godwit.v1.Endpoint
+	(*HostLimits)(nil),                  // 22: godwit.v1.HostLimits
+	(*S3Settings)(nil),                  // 23: godwit.v1.S3Settings
+	(*Header)(nil),                      // 24: godwit.v1.Header
+	(*Progress)(nil),                    // 25: godwit.v1.Progress
+	(*Range)(nil),                       // 26: godwit.v1.Range
+	(*Owner)(nil),                       // 27: godwit.v1.Owner
+	(*Response)(nil),                    // 28: godwit.v1.Response
+	(*Error)(nil),                       // 29: godwit.v1.Error
+	(*Checksums)(nil),                   // 30: godwit.v1.Checksums
+	(*CreateTransferRequest)(nil),       // 31: godwit.v1.CreateTransferRequest
+	(*CreateTransfersRequest)(nil),      // 32: godwit.v1.CreateTransfersRequest
+	(*CreateTransfersResponse)(nil),     // 33: godwit.v1.CreateTransfersResponse
+	(*CreateTransferResult)(nil),        // 34: godwit.v1.CreateTransferResult
+	(*EnsureTransferRequest)(nil),       // 35: godwit.v1.EnsureTransferRequest
+	(*EnsureOptions)(nil),               // 36: godwit.v1.EnsureOptions
+	(*EnsureTransferResponse)(nil),      // 37: godwit.v1.EnsureTransferResponse
+	(*EnsureTransfersRequest)(nil),      // 38: godwit.v1.EnsureTransfersRequest
+	(*EnsureTransfersResponse)(nil),     // 39: godwit.v1.EnsureTransfersResponse
+	(*GetTransferRequest)(nil),          // 40: godwit.v1.GetTransferRequest
+	(*ListTransfersRequest)(nil),        // 41: godwit.v1.ListTransfersRequest
+	(*ListTransfersResponse)(nil),       // 42: godwit.v1.ListTransfersResponse
+	(*GetSummaryRequest)(nil),           // 43: godwit.v1.GetSummaryRequest
+	(*Summary)(nil),                     // 44: godwit.v1.Summary
+	(*RateHistory)(nil),                 // 45: godwit.v1.RateHistory
+	(*UpdateTransferRequest)(nil),       // 46: godwit.v1.UpdateTransferRequest
+	(*StartTransferRequest)(nil),        // 47: godwit.v1.StartTransferRequest
+	(*PauseTransferRequest)(nil),        // 48: godwit.v1.PauseTransferRequest
+	(*ResumeTransferRequest)(nil),       // 49: godwit.v1.ResumeTransferRequest
+	(*CancelTransferRequest)(nil),       // 50: godwit.v1.CancelTransferRequest
+	(*RetryTransferRequest)(nil),        // 51: godwit.v1.RetryTransferRequest
+	(*AcknowledgeTransferRequest)(nil),  // 52: godwit.v1.AcknowledgeTransferRequest
+	(*DeleteTransferRequest)(nil),       // 53: godwit.v1.DeleteTransferRequest
+	(*DeleteTransferResponse)(nil),      // 54: godwit.v1.DeleteTransferResponse
+	(*BulkTransfersRequest)(nil),        // 55: godwit.v1.BulkTransfersRequest
+	(*BulkTransfersResponse)(nil),       // 56: godwit.v1.BulkTransfersResponse
+	(*WatchTransfersRequest)(nil),       // 57: godwit.v1.WatchTransfersRequest
+	(*WatchTransfersResponse)(nil),      // 58: godwit.v1.WatchTransfersResponse
+	(*SpoolSourceRequest)(nil),          // 59: godwit.v1.SpoolSourceRequest
+	(*SpoolSourceResponse)(nil),         // 60: godwit.v1.SpoolSourceResponse
+	(*ReadTransferRequest)(nil),         // 61: godwit.v1.ReadTransferRequest
+	(*ReadTransferResponse)(nil),        // 62: godwit.v1.ReadTransferResponse
+	(*LinkContentRequest)(nil),          // 63: godwit.v1.LinkContentRequest
+	(*LinkContentResponse)(nil),         // 64: godwit.v1.LinkContentResponse
+	(*InspectSourceRequest)(nil),        // 65: godwit.v1.InspectSourceRequest
+	(*InspectSourceResponse)(nil),       // 66: godwit.v1.InspectSourceResponse
+	(*FindResultRequest)(nil),           // 67: godwit.v1.FindResultRequest
+	(*FindResultResponse)(nil),          // 68: godwit.v1.FindResultResponse
+	(*ExplainTransferRequest)(nil),      // 69: godwit.v1.ExplainTransferRequest
+	(*ExplainTransferResponse)(nil),     // 70: godwit.v1.ExplainTransferResponse
+	nil,                                 // 71: godwit.v1.Transfer.LabelsEntry
+	nil,                                 // 72: godwit.v1.ListTransfersRequest.LabelsEntry
+	nil,                                 // 73: godwit.v1.Summary.TransfersEntry
+	nil,                                 // 74: godwit.v1.Summary.RatesEntry
+	nil,                                 // 75: godwit.v1.Summary.AttentionCodesEntry
+	nil,                                 // 76: godwit.v1.BulkTransfersResponse.RefusedEntry
+	(*timestamppb.Timestamp)(nil),       // 77: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),         // 78: google.protobuf.Duration
 }
 var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	0,   // 0: godwit.v1.Transfer.direction:type_name -> godwit.v1.Transfer.Direction
 	1,   // 1: godwit.v1.Transfer.status:type_name -> godwit.v1.Transfer.Status
 	2,   // 2: godwit.v1.Transfer.pause_reasons:type_name -> godwit.v1.Transfer.PauseReason
-	20,  // 3: godwit.v1.Transfer.source:type_name -> godwit.v1.Endpoint
-	20,  // 4: godwit.v1.Transfer.destination:type_name -> godwit.v1.Endpoint
-	20,  // 5: godwit.v1.Transfer.mirrors:type_name -> godwit.v1.Endpoint
-	23,  // 6: godwit.v1.Transfer.headers:type_name -> godwit.v1.Header
-	24,  // 7: godwit.v1.Transfer.progress:type_name -> godwit.v1.Progress
-	26,  // 8: godwit.v1.Transfer.owner:type_name -> godwit.v1.Owner
+	21,  // 3: godwit.v1.Transfer.source:type_name -> godwit.v1.Endpoint
+	21,  // 4: godwit.v1.Transfer.destination:type_name -> godwit.v1.Endpoint
+	21,  // 5: godwit.v1.Transfer.mirrors:type_name -> godwit.v1.Endpoint
+	24,  // 6: godwit.v1.Transfer.headers:type_name -> godwit.v1.Header
+	25,  // 7: godwit.v1.Transfer.progress:type_name -> godwit.v1.Progress
+	27,  // 8: godwit.v1.Transfer.owner:type_name -> godwit.v1.Owner
 	4,   // 9: godwit.v1.Transfer.priority:type_name -> godwit.v1.PriorityClass.Priority
 	5,   // 10: godwit.v1.Transfer.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	27,  // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
-	28,  // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
-	29,  // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
-	65,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
-	71,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
-	71,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
+	28,  // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
+	29,  // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
+	30,  // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
+	71,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
+	77,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
+	77,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
 	6,   // 17: godwit.v1.Transfer.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
-	72,  // 18: godwit.v1.Transfer.retry_for:type_name -> google.protobuf.Duration
-	71,  // 19: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
-	71,  // 20: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
-	14,  // 21: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
-	71,  // 22: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
-	15,  // 23: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
-	72,  // 24: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
-	71,  // 25: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	20,  // 26: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
-	16,  // 27: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
-	10,  // 28: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
-	9,   // 29: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
-	20,  // 30: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
-	23,  // 31: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
-	71,  // 32: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
-	28,  // 33: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
-	15,  // 34: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
-	72,  // 35: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
-	28,  // 36: godwit.v1.Transfer.attention:type_name -> godwit.v1.Error
-	72,  // 37: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
-	11,  // 38: godwit.v1.Upload.form:type_name -> godwit.v1.Form
-	13,  // 39: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	71,  // 40: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	71,  // 41: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
-	12,  // 42: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	23,  // 43: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
-	20,  // 44: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	71,  // 45: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	71,  // 46: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	28,  // 47: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	71,  // 48: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
-	23,  // 49: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	78,  // 18: godwit.v1.Transfer.retry_for:type_name -> google.protobuf.Duration
+	77,  // 19: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
+	77,  // 20: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
+	15,  // 21: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
+	77,  // 22: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
+	16,  // 23: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
+	78,  // 24: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
+	77,  // 25: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	21,  // 26: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
+	17,  // 27: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
+	11,  // 28: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
+	10,  // 29: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
+	21,  // 30: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
+	24,  // 31: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
+	77,  // 32: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
+	29,  // 33: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
+	16,  // 34: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
+	78,  // 35: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
+	29,  // 36: godwit.v1.Transfer.attention:type_name -> godwit.v1.Error
+	78,  // 37: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	12,  // 38: godwit.v1.Upload.form:type_name -> godwit.v1.Form
+	14,  // 39: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
+	77,  // 40: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	77,  // 41: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	13,  // 42: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
+	24,  // 43: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	21,  // 44: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
+	77,  // 45: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	77,  // 46: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	29,  // 47: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	77,  // 48: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
+	24,  // 49: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
 	3,   // 50: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	72,  // 51: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	72,  // 52: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23,  // 53: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
-	9,   // 54: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	22,  // 55: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
-	21,  // 56: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
-	25,  // 57: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	23,  // 58: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	72,  // 59: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
-	8,   // 60: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 61: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	33,  // 62: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 63: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	28,  // 64: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 65: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	66,  // 66: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 67: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	22,  // 68: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	8,   // 69: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	67,  // 70: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	68,  // 71: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	69,  // 72: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	39,  // 73: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
-	71,  // 74: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
-	72,  // 75: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
-	23,  // 76: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 77: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 78: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	23,  // 79: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 80: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	9,   // 81: godwit.v1.UpdateTransferRequest.proxy_variables:type_name -> godwit.v1.Network
-	71,  // 82: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	72,  // 83: godwit.v1.UpdateTransferRequest.retry_for:type_name -> google.protobuf.Duration
-	7,   // 84: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	35,  // 85: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	70,  // 86: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 87: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	25,  // 88: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	72,  // 89: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	71,  // 90: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 91: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	27,  // 92: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 93: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 94: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 95: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	28,  // 96: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	30,  // 97: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	31,  // 98: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	34,  // 99: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	35,  // 100: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	37,  // 101: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	40,  // 102: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	41,  // 103: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	42,  // 104: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	43,  // 105: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	44,  // 106: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	45,  // 107: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	46,  // 108: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	49,  // 109: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	47,  // 110: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	51,  // 111: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	53,  // 112: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	55,  // 113: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	57,  // 114: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	59,  // 115: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	61,  // 116: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	63,  // 117: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 118: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	32,  // 119: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 120: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	36,  // 121: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	38,  // 122: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 123: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 124: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 125: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 126: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 127: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 128: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 129: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	50,  // 130: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	48,  // 131: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	52,  // 132: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	54,  // 133: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	56,  // 134: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	58,  // 135: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	60,  // 136: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	62,  // 137: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	64,  // 138: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	118, // [118:139] is the sub-list for method output_type
-	97,  // [97:118] is the sub-list for method input_type
-	97,  // [97:97] is the sub-list for extension type_name
-	97,  // [97:97] is the sub-list for extension extendee
-	0,   // [0:97] is the sub-list for field type_name
+	78,  // 51: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	78,  // 52: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	24,  // 53: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	10,  // 54: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
+	23,  // 55: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	22,  // 56: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
+	26,  // 57: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	24,  // 58: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	78,  // 59: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	9,   // 60: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	9,   // 61: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	34,  // 62: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	9,   // 63: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	29,  // 64: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	9,   // 65: godwit.v1.EnsureTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	36,  // 66: godwit.v1.EnsureTransferRequest.options:type_name -> godwit.v1.EnsureOptions
+	9,   // 67: godwit.v1.EnsureTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	7,   // 68: godwit.v1.EnsureTransferResponse.outcome:type_name -> godwit.v1.EnsureTransferResponse.Outcome
+	9,   // 69: godwit.v1.EnsureTransferResponse.canceled:type_name -> godwit.v1.Transfer
+	29,  // 70: godwit.v1.EnsureTransferResponse.error:type_name -> godwit.v1.Error
+	9,   // 71: godwit.v1.EnsureTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	36,  // 72: godwit.v1.EnsureTransfersRequest.options:type_name -> godwit.v1.EnsureOptions
+	37,  // 73: godwit.v1.EnsureTransfersResponse.results:type_name -> godwit.v1.EnsureTransferResponse
+	1,   // 74: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	72,  // 75: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 76: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	23,  // 77: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	9,   // 78: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	73,  // 79: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	74,  // 80: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	75,  // 81: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	45,  // 82: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
+	77,  // 83: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
+	78,  // 84: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
+	24,  // 85: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 86: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 87: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	24,  // 88: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	10,  // 89: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	10,  // 90: godwit.v1.UpdateTransferRequest.proxy_variables:type_name -> godwit.v1.Network
+	77,  // 91: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	78,  // 92: godwit.v1.UpdateTransferRequest.retry_for:type_name -> google.protobuf.Duration
+	8,   // 93: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	41,  // 94: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	76,  // 95: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	9,   // 96: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	26,  // 97: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	78,  // 98: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	77,  // 99: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	9,   // 100: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	28,  // 101: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	9,   // 102: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	9,   // 103: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	9,   // 104: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	29,  // 105: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	31,  // 106: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	32,  // 107: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	35,  // 108: godwit.v1.TransferService.EnsureTransfer:input_type -> godwit.v1.EnsureTransferRequest
+	38,  // 109: godwit.v1.TransferService.EnsureTransfers:input_type -> godwit.v1.EnsureTransfersRequest
+	40,  // 110: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	41,  // 111: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	43,  // 112: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	46,  // 113: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	47,  // 114: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	48,  // 115: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	49,  // 116: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	50,  // 117: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	51,  // 118: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	52,  // 119: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	55,  // 120: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	53,  // 121: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	57,  // 122: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	59,  // 123: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	61,  // 124: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	63,  // 125: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	65,  // 126: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	67,  // 127: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	69,  // 128: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	9,   // 129: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	33,  // 130: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	37,  // 131: godwit.v1.TransferService.EnsureTransfer:output_type -> godwit.v1.EnsureTransferResponse
+	39,  // 132: godwit.v1.TransferService.EnsureTransfers:output_type -> godwit.v1.EnsureTransfersResponse
+	9,   // 133: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	42,  // 134: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	44,  // 135: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	9,   // 136: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	9,   // 137: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	9,   // 138: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	9,   // 139: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	9,   // 140: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	9,   // 141: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	9,   // 142: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	56,  // 143: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	54,  // 144: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	58,  // 145: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	60,  // 146: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	62,  // 147: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	64,  // 148: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	66,  // 149: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	68,  // 150: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	70,  // 151: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	129, // [129:152] is the sub-list for method output_type
+	106, // [106:129] is the sub-list for method input_type
+	106, // [106:106] is the sub-list for extension type_name
+	106, // [106:106] is the sub-list for extension extendee
+	0,   // [0:106] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }
@@ -6395,19 +6841,20 @@ func file_godwit_v1_transfer_proto_init() {
 	file_godwit_v1_transfer_proto_msgTypes[21].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[22].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[23].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[28].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[32].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[42].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[52].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[53].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[54].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[27].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[33].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[37].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[47].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[57].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[58].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[59].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_transfer_proto_rawDesc), len(file_godwit_v1_transfer_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   63,
+			NumEnums:      9,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

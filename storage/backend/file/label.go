@@ -4,9 +4,10 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 )
 
-// Names of the extended attributes, or labels. tokenAttr holds a published object's token and size. partAttr holds the
+// Names of the extended attributes, or labels. tokenAttr holds a published object's token, size and time. partAttr holds the
 // only journal entry of a partial file that has no journal. syncedAttr is set on a partial file with a journal: it
 // holds the number of journal bytes that describe durable parts, and the ID of the mount under which the rest was
 // written.
@@ -39,20 +40,29 @@ func (o *Backend) durableSize(partial *os.File, size int) (edge int, moved bool)
 	return min(edge, size), here != ""
 }
 
-// setToken stores the upload token and the file's size at publication in an extended attribute of f.
-func (o *Backend) setToken(f *os.File, token string, size int64) (stored bool) {
-	return o.setLabel(f, tokenAttr, token+" "+strconv.FormatInt(size, 10))
+// setToken stores the upload token in an extended attribute of f, with the file's size and a time after which the
+// upload does not modify it. That time is written in a short form, so that the label fits in the inode.
+func (o *Backend) setToken(f *os.File, token string, size int64, written time.Time) (stored bool) {
+	return o.setLabel(f, tokenAttr, token+" "+strconv.FormatInt(size, 10)+" "+strconv.FormatInt(written.UnixMilli()+1, 36))
 }
 
-// token returns the token of a published file of size bytes, or "" if the file was published with a
-// different size.
-func (o *Backend) token(f *os.File, size int64) (token string, supported bool) {
+// tokenLabel is the content of tokenAttr. Labels from older versions have no time, and may have no size.
+type tokenLabel struct {
+	token   string
+	written time.Time
+}
+
+// token returns the label of a published file of size bytes. It is empty if the file was published with a different
+// size.
+func (o *Backend) token(f *os.File, size int64) (_ tokenLabel, supported bool) {
 	label, supported := o.label(f, tokenAttr)
-	token, published, noted := strings.Cut(label, " ") // labels from older versions have no size
+	token, rest, noted := strings.Cut(label, " ")
+	published, stamp, _ := strings.Cut(rest, " ")
 	if noted && published != strconv.FormatInt(size, 10) {
-		return "", supported
+		return tokenLabel{}, supported
 	}
-	return token, supported
+	written, _ := strconv.ParseInt(stamp, 36, 64) // without a time, the file counts as modified since
+	return tokenLabel{token: token, written: time.UnixMilli(written)}, supported
 }
 
 // setLabel sets an extended attribute of f.

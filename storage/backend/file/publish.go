@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -132,7 +133,7 @@ func (c *publisher) isOurs(ctx context.Context) (bool, error) {
 	if c.file, err = c.openFile(c.base, os.O_RDONLY|nonBlock, 0); err != nil {
 		return false, err
 	}
-	if token, supported := c.o.token(c.file, c.opts.Size); supported && token != c.opts.Token {
+	if label, supported := c.o.token(c.file, c.opts.Size); supported && label.token != c.opts.Token {
 		return false, nil
 	}
 	buf, err := c.o.buffers.Get(ctx, backend.StreamBuffer)
@@ -223,7 +224,7 @@ func (c *publisher) trim(size int64) error {
 // setMetadata sets the finished file's token and timestamps, if the file system allows it. The extended attribute that
 // holds the journal entry is kept, because it is needed until the file is published.
 func (c *publisher) setMetadata() {
-	c.labeled = c.o.setToken(c.file, c.opts.Token, c.opts.Size)
+	c.labeled = c.o.setToken(c.file, c.opts.Token, c.opts.Size, time.Now())
 	if modified := c.opts.Metadata.ModTime; !modified.IsZero() {
 		_ = c.setTimes(c.up.ID, modified) // on a network share, another user may own the file
 	}
@@ -382,8 +383,8 @@ func (c *publisher) token(stat fs.FileInfo) string {
 	if c.file == nil {
 		return ""
 	}
-	token, _ := c.o.token(c.file, stat.Size())
-	return token
+	label, _ := c.o.token(c.file, stat.Size())
+	return label.token
 }
 
 func (c *publisher) result(stat fs.FileInfo) backend.Info {

@@ -145,8 +145,10 @@ func changeTime(info fs.FileInfo) time.Time {
 
 // describe returns the Info for a published file.
 func (o *Backend) describe(f *os.File, info fs.FileInfo) backend.Info {
-	token, _ := o.token(f, info.Size())
-	return describeWithToken(info, token)
+	label, _ := o.token(f, info.Size())
+	described := describeWithToken(info, label.token)
+	described.Rewritten = label.token != "" && info.ModTime().After(label.written)
+	return described
 }
 
 func describeWithToken(info fs.FileInfo, token string) backend.Info {

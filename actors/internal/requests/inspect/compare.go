@@ -32,8 +32,8 @@ type Inspector struct {
 
 // Comparison is the result of comparing the destination of a download with its source.
 type Comparison struct {
-	// Unchanged is true if the destination matches the source's current content.
-	Unchanged bool
+	// Unchanged is true if the destination matches the source's current content, and Different if it is known not to.
+	Unchanged, Different bool
 	// Source is nil if the source was not queried.
 	Source *current.Source
 	// Response is the server response from which Source was derived.
@@ -59,7 +59,7 @@ func (in *Inspector) Compare(ctx context.Context, spec request.Spec, remembered 
 // not apply access rules.
 func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there current.Destination, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
 	if spec.Size >= 0 && !there.Hidden && spec.Size != there.Size {
-		return Comparison{}, nil
+		return Comparison{Different: true}, nil
 	}
 	policy.Checksums = spec.Checksums()
 	e := evidence{
@@ -74,6 +74,26 @@ func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there 
 		},
 	}
 	return e.compare(remembered, policy)
+}
+
+// CompareDestination checks whether a download's destination has the remembered content and the given checksums. If it
+// has to read the file, it adds the file's checksums, including those in the algorithms that spec declares, to there.
+func (in *Inspector) CompareDestination(
+	ctx context.Context, spec *request.Spec, there *current.Destination, remembered *current.Remembered, checksums []content.Checksum,
+) (current.Status, error) {
+	status := current.CompareDestination(*there, remembered, checksums)
+	if status != current.NeedsChecksums {
+		return status, nil
+	}
+	sums, err := readChecksums(ctx, in.downloadedFile(ctx, spec), there.ETag, spec.Checksums())
+	if backend.IsTransient(err) || ctx.Err() != nil {
+		return current.Unproven, cmp.Or(ctx.Err(), err)
+	}
+	if err != nil {
+		return current.Unproven, nil
+	}
+	there.Checksums = sums
+	return current.CompareDestination(*there, remembered, checksums), nil
 }
 
 // Destination returns the metadata of a download's destination. exists is also true if a permission error hides whether
@@ -92,11 +112,12 @@ func (in *Inspector) Destination(ctx context.Context, spec *request.Spec) (there
 // AsDestination converts a stored file's metadata to a [current.Destination].
 func AsDestination(info backend.Info) current.Destination {
 	there := current.Destination{
-		Size:     info.Size,
-		Modified: info.ModTime,
-		Changed:  info.Changed,
-		ETag:     info.ETag,
-		Token:    info.Token,
+		Size:      info.Size,
+		Modified:  info.ModTime,
+		Changed:   info.Changed,
+		ETag:      info.ETag,
+		Token:     info.Token,
+		Rewritten: info.Rewritten,
 	}
 	if info.HasCRC64 {
 		there.Checksums = []content.Checksum{content.CRC64Checksum(info.CRC64)}
@@ -163,7 +184,7 @@ func (in *Inspector) askSources(ctx context.Context, spec *request.Spec, suffice
 // and a 304 contains neither size nor URL.
 func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url string, suffices func(*current.Source) bool) (Comparison, error) {
 	req := transferactor.RequestFor(&transfer.State{Spec: *spec}, url, 0, content.UnknownSize)
-	if spec.Method != "" && spec.Method != http.MethodGet {
+	if !spec.OnlyReads() {
 		return in.describeSource(ctx, spec, req)
 	}
 	head := req

@@ -40,7 +40,9 @@ func (e *evidence) compare(remembered *current.Remembered, policy current.Policy
 	if err != nil {
 		return Comparison{}, backend.AsError(err)
 	}
-	c.Unchanged = judge(c.Source) == current.Unchanged
+	status := judge(c.Source)
+	c.Unchanged = status == current.Unchanged
+	c.Different = status == current.Different
 	return c, nil
 }
 

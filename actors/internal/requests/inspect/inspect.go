@@ -37,7 +37,7 @@ func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known conte
 	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
 		return Inspected{}, e
 	}
-	if read == 0 && (spec.Method == "" || spec.Method == http.MethodGet) {
+	if read == 0 && spec.OnlyReads() {
 		head := spec
 		head.Method = http.MethodHead
 		found, err := in.inspect(hostgate.BeforeGET(ctx), head, known, 0)

@@ -69,7 +69,7 @@ func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *tr
 		return nil
 	case otherSize:
 		return conflict(done, "the destination file has a different size"+copyAgain)
-	case in.Disproves(ctx, spec, done):
+	case done.HasWrongContent():
 		return conflict(done, "the destination file is a web page or is still compressed"+copyAgain)
 	case skips && (!spec.HasChecksum() || spec.Stream): // a new transfer would keep any content
 		return nil

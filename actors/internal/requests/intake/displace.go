@@ -135,8 +135,7 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 		return false, err
 	}
 	earlier := &view.State
-	_, ofSync := syncid.SyncOf(id)
-	standalone := requested && !ofSync && !warm.IsRunID(earlier.Spec.CompletionGroup)
+	standalone := requested && isStandalone(earlier)
 	cancel := transfer.Cancel{By: later.Spec.CreatedBy, ByUser: later.Spec.CreatedByUser}
 	// Without the ETag, the command would also cancel a transfer that was just resumed or just received its content.
 	etag := view.ETag
@@ -157,6 +156,17 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 	cancel.Reason += " when transfer " + namespace.Plain(later.Spec.ID) + " needed its destination"
 	view, err = in.Router.Command(ctx, id, cancel, etag)
 	return err == nil && view.State.Phase.Terminal(), err
+}
+
+// isStandalone reports whether a transfer belongs to no sync or warm set.
+func isStandalone(s *transfer.State) bool {
+	_, ofSync := syncid.SyncOf(s.Spec.ID)
+	return !ofSync && !warm.IsRunID(s.Spec.CompletionGroup)
+}
+
+// mayDisplace reports whether a transfer that a client requests would cancel an earlier one with its destination.
+func mayDisplace(earlier, later *transfer.State) bool {
+	return earlier.DisplacementBy(later, isStandalone(earlier)) != transfer.KeepsDestination
 }
 
 // mayBeReceiving reports whether any node may be receiving content for a stream. It queries all nodes, because a client

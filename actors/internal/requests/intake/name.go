@@ -56,7 +56,7 @@ func (in *Intake) checkName(ctx context.Context, spec request.Spec) (*transfer.S
 	}
 	other := rec.State()
 	spec.Site = other.Spec.Site
-	if sameSource(other.Spec, &spec) || (other.Phase == transfer.PhaseCompleted && in.Inspector.ResultMissing(ctx, &spec, other)) {
+	if transfer.SameSource(other.Spec, &spec) || (other.Phase == transfer.PhaseCompleted && in.Inspector.ResultMissing(ctx, &spec, other)) {
 		return nil, nil
 	}
 	if other.YieldsToMirror(&transfer.State{Spec: spec, Phase: transfer.PhaseQueued, Created: time.Now()}) {
@@ -97,7 +97,7 @@ func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time
 	if unread != nil {
 		return unread
 	}
-	if sameSource(rec.State().Spec, &spec) { // same list run again: a hashed name would create a duplicate
+	if transfer.SameSource(rec.State().Spec, &spec) { // same list run again: a hashed name would create a duplicate
 		return err
 	}
 	spec.Destination.Place = spec.Destination.WithName(place.HashedName(spec.Destination.NameInFolder(), spec.Source.URL()))
@@ -120,6 +120,9 @@ func (in *Intake) claimName(ctx context.Context, spec request.Spec, ordered time
 		err = errcode.Errorf(errcode.DestBusy, "transfer %s is writing to %s", writer.State.Spec.ID, spec.Destination.NameInFolder())
 	case spec.IfExists == request.IfExistsFail:
 		err = in.checkFree(ctx, t)
+		if errcode.Has(err, errcode.DestExists) && spec.Recheck && in.replaceOwnFile(ctx, &t.Spec) {
+			err = nil
+		}
 	case spec.IfExists == request.IfExistsSkip && !t.ExaminesKept(): // otherwise publishing examines the file
 		there, exists := in.Inspector.Destination(ctx, &spec)
 		t.Skipped = exists && !there.Hidden
@@ -146,10 +149,4 @@ func (in *Intake) checkLateName(ctx context.Context, spec request.Spec) (*transf
 		return nil, nil
 	}
 	return other, err
-}
-
-// sameSource reports whether two transfers request the same file, even if its content changed in between.
-func sameSource(earlier request.Spec, spec *request.Spec) bool {
-	earlier.BodyPin = spec.BodyPin
-	return place.IsRenewal(earlier.Source.URL(), spec.Source.URL()) && transfer.SameRequest(&earlier, spec)
 }

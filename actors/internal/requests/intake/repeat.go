@@ -79,7 +79,8 @@ func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *reco
 	if spec.IfExists == request.IfExistsSkip && !sent.Skipped && strictness != current.Lenient {
 		return false, nil // a new upload keeps the file without reading it
 	}
-	if sent.Skipped && sent.Spec.ComparesExisting() && strictness != current.Lenient {
+	skipsAgain := spec.IfExists == request.IfExistsSkip && !sent.Spec.ComparesExisting()
+	if sent.Skipped && !skipsAgain && strictness != current.Lenient {
 		return false, nil // that upload did not write the file, so spec's policy applies
 	}
 	e := in.Spool.RenewPins(ctx, spec)

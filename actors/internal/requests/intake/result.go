@@ -5,13 +5,10 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
-	"errors"
-	"net/http" //nolint:depguard // only for constants; no request is made here
 	"slices"
 	"strings"
 	"time"
 
-	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/requests/inspect"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
@@ -64,11 +61,16 @@ func requestHash(token string) string {
 	return nonce[min(len(nonce), record.NonceSize):]
 }
 
+// hasLabelOf reports whether the token stored with a file shows that a request like spec wrote it.
+func (in *Intake) hasLabelOf(token string, spec *request.Spec) bool {
+	hash := requestHash(token)
+	return hash != "" && slices.ContainsFunc(in.ResultKeys(), func(key []byte) bool { return hashRequest(key, spec) == hash })
+}
+
 // findResult marks the new transfer t as completed if the object at its destination was written by an earlier transfer
 // with the same request. It leaves t unfinished if t is going to verify that object itself.
 func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.Info) bool {
-	matches := func(key []byte) bool { return hashRequest(key, &t.Spec) == requestHash(there.Token) }
-	if !slices.ContainsFunc(in.ResultKeys(), matches) || !t.Spec.BodySource.IsZero() {
+	if !in.hasLabelOf(there.Token, &t.Spec) || !t.Spec.BodySource.IsZero() {
 		return false
 	}
 	last, err := in.lastDownload(ctx, &t.Spec)
@@ -76,21 +78,21 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		return false
 	}
 	recorded := last != nil && last.State.Gen.Token == there.Token
-	if recorded && in.Inspector.Disproves(ctx, &t.Spec, &last.State) {
+	if recorded && last.State.HasWrongContent() {
 		return false
 	}
 	var warning *errcode.Error // carried over to the new transfer
 	if recorded && last.State.HasContentWarning() {
 		warning = last.State.Warning()
 	}
-	if !recorded && onlyReads(&t.Spec) && in.Inspector.IsUnrecordedSuspicious(ctx, &t.Spec, there.Size) {
-		return false
-	}
 	var remembered *current.Remembered
-	if recorded && onlyReads(&t.Spec) { // the record has more detail than the token
+	if recorded && t.Spec.OnlyReads() { // the record has more detail than the token
 		remembered = rememberedOf(last)
 	}
 	byToken := remembered == nil && !t.Spec.Source.Scheme().IsStore()
+	if remembered == nil && needsMoreThanToken(&t.Spec, there) {
+		return false
+	}
 	if byToken && t.Spec.HasChecksum() {
 		if !t.Spec.NameLater {
 			t.ExpectResult(inspect.AsDestination(there))
@@ -103,7 +105,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	}
 	if byToken {
 		// The token stored with the file shows that an identical request wrote it, so accept the file without querying
-		// the server. Callers that need to know whether the source has changed use [Intake.FindResult].
+		// the server. Callers that need to know whether the source has changed use [Ensurer.Ensure].
 		t.FindResult(inspect.AsDestination(there), content.Response{}, content.Validator{})
 		t.Gen.Warning = warning
 		return true
@@ -115,6 +117,15 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	t.FindResult(inspect.AsDestination(there), c.Response, c.Source.Validator)
 	t.Gen.Warning = warning
 	return true
+}
+
+// needsMoreThanToken reports whether the token of a file cannot satisfy a request. It suffices for a repeated create call,
+// but a request to make the destination current also has to know that neither file has changed.
+func needsMoreThanToken(spec *request.Spec, there backend.Info) bool {
+	if there.Rewritten {
+		return spec.HasDerivedID() || spec.KeepIdentical
+	}
+	return spec.HasDerivedID() && !spec.Source.Scheme().IsStore() && !spec.HasChecksum()
 }
 
 // wroteForOtherUser reports whether the last download to spec's destination read its source as a different user. The
@@ -152,7 +163,7 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 	}
 	spec.Site = in.siteOf(ctx, &spec)
 	if earlier := in.unfinishedDownload(ctx, &spec); earlier != nil {
-		return Result{SourceChanged: !sameSource(*earlier, &spec)}, nil
+		return Result{SourceChanged: !transfer.SameSource(*earlier, &spec)}, nil
 	}
 	if spec.Direction == request.Upload || spec.RemoveSource {
 		return in.findRepeated(ctx, &spec)
@@ -203,71 +214,82 @@ func (in *Intake) FindIntact(ctx context.Context, spec request.Spec) (Result, er
 
 // findDownload returns the completed download that wrote spec's destination, if the file is still up to date.
 func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt bool) (*record.View, error) {
-	msg := in.NewRequest(spec, false)
-	t := &msg.State
-	there, exists := in.Inspector.Destination(ctx, &t.Spec)
+	there, exists := in.Inspector.Destination(ctx, &spec)
 	if !exists {
 		return nil, nil
 	}
-	last, err := in.lastDownload(ctx, &t.Spec)
+	last, err := in.lastDownload(ctx, &spec)
 	if err != nil {
 		return nil, err
 	}
-	var remembered *current.Remembered
-	policy := current.Policy{Adopt: adopt, Overwrite: !adopt && spec.Replaces()}
+	policy := replacementPolicy(&spec, adopt)
 	if last != nil {
-		remembered = rememberedOf(last)
 		policy.Strictness = downloadStrictness(&spec, last.State.Spec.ID, adopt)
 	}
-	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
-		return nil, nil
-	}
-	if last != nil && !spec.HasChecksum() && !in.requestsSameFile(ctx, &spec, last) {
-		remembered.Validator = content.Validator{} // export?day=1 and export?day=2 may have the same size, date and ETag
-	}
-	if policy.Overwrite && last != nil && in.changesHeaders(ctx, &spec, last) {
-		return nil, nil
-	}
-	if last != nil && in.Inspector.IsSuspicious(ctx, &t.Spec, &last.State) {
-		return nil, nil
-	}
-	c, err := in.Inspector.CompareWith(ctx, &t.Spec, there, remembered, policy)
+	c, err := in.compareDownload(ctx, &spec, there, last, policy)
 	if err != nil || !c.Unchanged {
 		return nil, err
 	}
 	if last != nil {
 		return last, nil
 	}
-	if err := groups.CheckNew(ctx, in.Groups, &t.Spec); err != nil {
-		return nil, err
-	}
-	t.FindResult(there, c.Response, c.Source.Validator)
-	res, err := in.Router.Request(ctx, msg)
-	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) || (err == nil && !res.Created) {
+	adopted, err := in.adopt(ctx, &spec, there, c)
+	if errcode.Has(err, errcode.IDConflict) {
 		return nil, nil
-	} else if err != nil {
+	}
+	return adopted, err
+}
+
+// FindCurrent describes the file at the destination of a download that was about to replace it, if the source confirms
+// that it is current. Otherwise it returns nil.
+func (in *Intake) FindCurrent(ctx context.Context, spec *request.Spec) (*current.Destination, error) {
+	there, exists := in.Inspector.Destination(ctx, spec)
+	if !exists {
+		return nil, nil
+	}
+	last, err := in.lastDownload(ctx, spec)
+	if err != nil {
 		return nil, err
 	}
-	return res.View, nil
+	if c, err := in.compareDownload(ctx, spec, there, last, replacementPolicy(spec, spec.IfNewer)); !c.Unchanged {
+		return nil, err
+	}
+	return &there, nil
 }
 
-// requestsSameFile reports whether spec requests the same file as the previous download did.
-func (in *Intake) requestsSameFile(ctx context.Context, spec *request.Spec, last *record.View) bool {
-	rec, err := in.Records.Read(ctx, last.State.Spec.ID) // views from other nodes have no headers
-	return err == nil && transfer.CompareRequests(&rec.State().Spec, spec) == place.SameFile
+// replacementPolicy returns the policy for a download that replaces its file unless that is current.
+func replacementPolicy(spec *request.Spec, ifNewer bool) current.Policy {
+	return current.Policy{Adopt: ifNewer, Overwrite: !ifNewer && spec.IfExists == request.IfExistsOverwrite}
 }
 
-// changesHeaders reports whether spec may store its object with different headers than the previous download did.
-func (in *Intake) changesHeaders(ctx context.Context, spec *request.Spec, last *record.View) bool {
-	if last.State.Skipped || !spec.Destination.Scheme().HasBuckets() {
+// compareDownload compares the file at spec's destination with the source. last is the download that wrote the file, as
+// far as the records show, or nil.
+func (in *Intake) compareDownload(
+	ctx context.Context, spec *request.Spec, there current.Destination, last *record.View, policy current.Policy,
+) (inspect.Comparison, error) {
+	if !spec.BodySource.IsZero() {
+		return inspect.Comparison{}, nil
+	}
+	if last == nil {
+		return in.Inspector.CompareWith(ctx, spec, there, nil, policy)
+	}
+	done := &last.State
+	if !transfer.SameRequest(&done.Spec, spec) || done.HasContentWarning() || (policy.Overwrite && changesHeaders(spec, done)) {
+		return inspect.Comparison{Different: true}, nil
+	}
+	remembered := rememberedOf(last)
+	if !spec.HasChecksum() && transfer.CompareRequests(&done.Spec, spec) != place.SameFile {
+		remembered.Validator = content.Validator{} // export?day=1 and export?day=2 may have the same size, date and ETag
+	}
+	return in.Inspector.CompareWith(ctx, spec, there, remembered, policy)
+}
+
+// changesHeaders reports whether spec may store its object with different headers than the download done did.
+func changesHeaders(spec *request.Spec, done *transfer.State) bool {
+	if done.Skipped || !spec.Destination.Scheme().HasBuckets() {
 		return len(spec.ObjectHeaders) > 0
 	}
-	rec, err := in.Records.Read(ctx, last.State.Spec.ID) // views from other nodes have no headers
-	if err != nil {
-		return true
-	}
-	written := &rec.State().Spec
-	return written.NoMetadata != spec.NoMetadata || !slices.Equal(written.ObjectHeaders, spec.ObjectHeaders)
+	return done.Spec.NoMetadata != spec.NoMetadata || !slices.Equal(done.Spec.ObjectHeaders, spec.ObjectHeaders)
 }
 
 // rememberedOf returns the recorded metadata of a download found by lastDownload.
@@ -284,7 +306,7 @@ func rememberedOf(last *record.View) *current.Remembered {
 // up to date, so that spec does not have to download it again.
 func downloadStrictness(spec *request.Spec, lastID string, adopt bool) current.Strictness {
 	switch derived := spec.HasDerivedID(); {
-	case adopt, !onlyReads(spec):
+	case adopt, !spec.OnlyReads():
 		return current.ByVersion
 	case derived && spec.IfExists == request.IfExistsFail:
 		return current.ByContent
@@ -292,23 +314,6 @@ func downloadStrictness(spec *request.Spec, lastID string, adopt bool) current.S
 		return current.Lenient
 	}
 	return current.ByVersion
-}
-
-// onlyReads reports whether a download's request is safe to repeat just to compare the response.
-func onlyReads(spec *request.Spec) bool { return spec.Method == "" || spec.Method == http.MethodGet }
-
-// lastDownload returns the newest completed download to spec's destination that recorded a file version, or nil if
-// there is none.
-func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record.View, error) {
-	q := index.Query{
-		Namespace:   namespace.Of(spec.ID),
-		Statuses:    []string{transfer.PhaseCompleted.Status()},
-		Direction:   request.Download,
-		Destination: spec.Destination.Qualified(),
-		Order:       index.ByEnd,
-		Descending:  true,
-	}
-	return in.first(ctx, q, func(s *transfer.State) bool { return s.Remembered() != nil })
 }
 
 // KeptFile returns the state of a completed download from the same URL list as spec, or nil if there is none. It

@@ -17,6 +17,15 @@ FindResult:
   transfer:
     source: {url: "https://example.com/january.csv"}
     destination: {url: "file:///srv/files/in/january.csv"}
+EnsureTransfer:
+  transfer:
+    source: {url: "https://example.com/january.csv"}
+    destination: {url: "file:///srv/files/latest.csv"}
+EnsureTransfers:
+  transfers:
+    - source: {url: "https://example.com/january.csv"}
+      destination: {url: "file:///srv/files/newest.csv"}
+  options: {ifNewer: true}
 SpoolSource: {data: aGVsbG8K}
 
 PauseGroup: {name: reports}

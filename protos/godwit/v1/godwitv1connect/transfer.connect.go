@@ -33,6 +33,12 @@ const (
 	// TransferServiceCreateTransfersProcedure is the procedure name of the TransferService's
 	// CreateTransfers RPC.
 	TransferServiceCreateTransfersProcedure = "/godwit.v1.TransferService/CreateTransfers"
+	// TransferServiceEnsureTransferProcedure is the procedure name of the TransferService's
+	// EnsureTransfer RPC.
+	TransferServiceEnsureTransferProcedure = "/godwit.v1.TransferService/EnsureTransfer"
+	// TransferServiceEnsureTransfersProcedure is the procedure name of the TransferService's
+	// EnsureTransfers RPC.
+	TransferServiceEnsureTransfersProcedure = "/godwit.v1.TransferService/EnsureTransfers"
 	// TransferServiceGetTransferProcedure is the procedure name of the TransferService's GetTransfer
 	// RPC.
 	TransferServiceGetTransferProcedure = "/godwit.v1.TransferService/GetTransfer"
@@ -103,6 +109,20 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("CreateTransfers"),
 			Procedure:  TransferServiceCreateTransfersProcedure,
+		}
+	})
+	transferServiceEnsureTransferSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("EnsureTransfer"),
+			Procedure:  TransferServiceEnsureTransferProcedure,
+		}
+	})
+	transferServiceEnsureTransfersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_godwit_v1_transfer_proto.Services().ByName("TransferService").Methods().ByName("EnsureTransfers"),
+			Procedure:  TransferServiceEnsureTransfersProcedure,
 		}
 	})
 	transferServiceGetTransferSpec = sync.OnceValue(func() connect.Spec {
@@ -254,6 +274,12 @@ type TransferServiceClient interface {
 	// Creates many transfers, each independently of the others. It is much faster than calling
 	// CreateTransfer for each.
 	CreateTransfers(context.Context, *v1.CreateTransfersRequest) (*v1.CreateTransfersResponse, error)
+	// Makes the destination current, as the commands get, cp and put do. It creates a transfer, joins or
+	// resumes an earlier one, or finds that nothing needs to be copied. Wait for the transfer that it
+	// returns. The call may take long, because it may read the source and the destination.
+	EnsureTransfer(context.Context, *v1.EnsureTransferRequest) (*v1.EnsureTransferResponse, error)
+	// Is like EnsureTransfer for each of many transfers. A transfer that is refused does not affect the others.
+	EnsureTransfers(context.Context, *v1.EnsureTransfersRequest) (*v1.EnsureTransfersResponse, error)
 	GetTransfer(context.Context, *v1.GetTransferRequest) (*v1.Transfer, error)
 	ListTransfers(context.Context, *v1.ListTransfersRequest) (*v1.ListTransfersResponse, error)
 	// Returns counts and rates. The cost does not depend on the number of transfers.
@@ -390,6 +416,12 @@ type TransferServiceHandler interface {
 	// Creates many transfers, each independently of the others. It is much faster than calling
 	// CreateTransfer for each.
 	CreateTransfers(context.Context, *v1.CreateTransfersRequest) (*v1.CreateTransfersResponse, error)
+	// Makes the destination current, as the commands get, cp and put do. It creates a transfer, joins or
+	// resumes an earlier one, or finds that nothing needs to be copied. Wait for the transfer that it
+	// returns. The call may take long, because it may read the source and the destination.
+	EnsureTransfer(context.Context, *v1.EnsureTransferRequest) (*v1.EnsureTransferResponse, error)
+	// Is like EnsureTransfer for each of many transfers. A transfer that is refused does not affect the others.
+	EnsureTransfers(context.Context, *v1.EnsureTransfersRequest) (*v1.EnsureTransfersResponse, error)
 	GetTransfer(context.Context, *v1.GetTransferRequest) (*v1.Transfer, error)
 	ListTransfers(context.Context, *v1.ListTransfersRequest) (*v1.ListTransfersResponse, error)
 	// Returns counts and rates. The cost does not depend on the number of transfers.
@@ -440,6 +472,8 @@ func RegisterTransferServiceHandler(server *connect.Server, svc TransferServiceH
 	server.Register(
 		connect.Method{Spec: transferServiceCreateTransferSpec(), Handler: adapter.createTransfer},
 		connect.Method{Spec: transferServiceCreateTransfersSpec(), Handler: adapter.createTransfers},
+		connect.Method{Spec: transferServiceEnsureTransferSpec(), Handler: adapter.ensureTransfer},
+		connect.Method{Spec: transferServiceEnsureTransfersSpec(), Handler: adapter.ensureTransfers},
 		connect.Method{Spec: transferServiceGetTransferSpec(), Handler: adapter.getTransfer},
 		connect.Method{Spec: transferServiceListTransfersSpec(), Handler: adapter.listTransfers},
 		connect.Method{Spec: transferServiceGetSummarySpec(), Handler: adapter.getSummary},
@@ -518,6 +552,14 @@ func (UnimplementedTransferServiceHandler) CreateTransfer(context.Context, *v1.C
 
 func (UnimplementedTransferServiceHandler) CreateTransfers(context.Context, *v1.CreateTransfersRequest) (*v1.CreateTransfersResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.CreateTransfers is not implemented")
+}
+
+func (UnimplementedTransferServiceHandler) EnsureTransfer(context.Context, *v1.EnsureTransferRequest) (*v1.EnsureTransferResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.EnsureTransfer is not implemented")
+}
+
+func (UnimplementedTransferServiceHandler) EnsureTransfers(context.Context, *v1.EnsureTransfersRequest) (*v1.EnsureTransfersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "godwit.v1.TransferService.EnsureTransfers is not implemented")
 }
 
 func (UnimplementedTransferServiceHandler) GetTransfer(context.Context, *v1.GetTransferRequest) (*v1.Transfer, error) {
@@ -611,6 +653,22 @@ func (c *transferServiceClient) CreateTransfer(ctx context.Context, req *v1.Crea
 func (c *transferServiceClient) CreateTransfers(ctx context.Context, req *v1.CreateTransfersRequest) (*v1.CreateTransfersResponse, error) {
 	var res v1.CreateTransfersResponse
 	if err := c.client.CallUnary(ctx, transferServiceCreateTransfersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) EnsureTransfer(ctx context.Context, req *v1.EnsureTransferRequest) (*v1.EnsureTransferResponse, error) {
+	var res v1.EnsureTransferResponse
+	if err := c.client.CallUnary(ctx, transferServiceEnsureTransferSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *transferServiceClient) EnsureTransfers(ctx context.Context, req *v1.EnsureTransfersRequest) (*v1.EnsureTransfersResponse, error) {
+	var res v1.EnsureTransfersResponse
+	if err := c.client.CallUnary(ctx, transferServiceEnsureTransfersSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -788,6 +846,30 @@ func (h transferServiceHandler) createTransfers(ctx context.Context, _ connect.S
 		return err
 	}
 	res, err := h.svc.CreateTransfers(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) ensureTransfer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EnsureTransferRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.EnsureTransfer(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h transferServiceHandler) ensureTransfers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EnsureTransfersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.EnsureTransfers(ctx, &req)
 	if err != nil {
 		return err
 	}
