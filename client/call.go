@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	"godwit/internal/retry"
 )
 
 // largeRequest is the size in bytes above which the server may queue a request behind other large requests.
@@ -65,22 +67,43 @@ func (c *Client) call(ctx context.Context, op operation, req proto.Message) (pro
 // try makes a single attempt on server s. If it fails, waited reports whether this was a call without a timeout that
 // had already been blocked for at least Config.CallTimeout, as opposed to one that failed promptly.
 func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Message) (answer proto.Message, waited bool, err error) {
-	began := time.Now()
-	if !op.noTimeout {
-		var cancel context.CancelFunc
-		timeout := c.cfg.CallTimeout
-		if proto.Size(req) > largeRequest {
-			timeout *= 10
-		}
-		ctx, cancel = context.WithTimeout(ctx, timeout)
-		defer cancel()
+	if op.noTimeout {
+		return c.tryWhileResponsive(ctx, s, req)
 	}
+	timeout := c.cfg.CallTimeout
+	if proto.Size(req) > largeRequest {
+		timeout *= 10
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	answer, err = s.unary(ctx, req)
-	if err != nil {
-		return nil, op.noTimeout && time.Since(began) >= c.cfg.CallTimeout, err
-	}
-	return answer, false, nil
+	return answer, false, err
 }
+
+// tryWhileResponsive is like try for a call without a timeout. It gives up once s stops responding to health checks, as
+// a frozen process does.
+func (c *Client) tryWhileResponsive(ctx context.Context, s *server, req proto.Message) (answer proto.Message, waited bool, err error) {
+	began := time.Now()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		for retry.Sleep(ctx, c.cfg.CallTimeout/2) == nil {
+			checking, stop := context.WithTimeout(ctx, c.cfg.CallTimeout/2)
+			_ = c.checkReady(checking, s.base) // any response will do
+			if errors.Is(checking.Err(), context.DeadlineExceeded) {
+				cancel(errUnresponsive)
+			}
+			stop()
+		}
+	}()
+	answer, err = s.unary(ctx, req)
+	if err != nil && errors.Is(context.Cause(ctx), errUnresponsive) {
+		return nil, false, errUnresponsive
+	}
+	return answer, err != nil && time.Since(began) >= c.cfg.CallTimeout, err
+}
+
+var errUnresponsive = errors.New("server stopped responding")
 
 // canRetry reports whether a failed call may be repeated. A call that was not executed may always
 // be repeated. A call with an unknown outcome may be repeated only if it is idempotent.

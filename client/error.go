@@ -68,6 +68,8 @@ type Error struct {
 	Code string
 	// Reason is a stable identifier that refines Code, such as "password_refused". It is empty for most errors.
 	Reason string
+	// Transfer is the ID of an unfinished transfer that stands in the way of the request, if Reason concerns one.
+	Transfer string
 	// Field is the request field that was rejected, if any.
 	Field string
 	// Message is a human-readable description of the error.
@@ -137,6 +139,14 @@ func ErrorOf(t *pb.Transfer) error {
 	}
 }
 
+// ErrorOfResult returns the error of a result of [Client.EnsureMany], or nil.
+func ErrorOfResult(r *pb.EnsureTransferResponse) error {
+	if r.GetError() == nil {
+		return nil
+	}
+	return fromMessage("ensure transfer", "", r.GetError())
+}
+
 // Terminal reports whether a status is final. A transfer leaves a final status only if it is retried.
 func Terminal(s pb.Transfer_Status) bool {
 	return s == pb.Transfer_COMPLETED || s == pb.Transfer_CANCELED || s == pb.Transfer_FAILED
@@ -148,6 +158,7 @@ func fromMessage(op, id string, m *pb.Error) *Error {
 		ID:         id,
 		Code:       cmp.Or(m.GetCode(), CodeInternal),
 		Reason:     m.GetReason(),
+		Transfer:   m.GetTransfer(),
 		Field:      m.GetField(),
 		Message:    m.GetMessage(),
 		Retryable:  m.GetRetryable(),

@@ -15,40 +15,89 @@ import (
 // completed before the call and its result is missing. If the ID is empty, the client generates one, so that a retry
 // after a lost response cannot create a duplicate.
 func (c *Client) Create(ctx context.Context, t *pb.Transfer, start bool) (*pb.Transfer, error) {
-	if t.GetId() == "" {
-		t = proto.CloneOf(t)
-		t.Id = ulid.Make().String()
-	}
+	t = withID(t)
 	return call[*pb.Transfer](ctx, c, operation{name: "create transfer", id: t.GetId()},
 		&pb.CreateTransferRequest{Transfer: t, Start: &start})
 }
 
-// Maximum number of transfers and bytes in one batch sent by CreateMany.
+// withID returns t, or a copy with a generated ID if it has none.
+func withID(t *pb.Transfer) *pb.Transfer {
+	if t.GetId() == "" {
+		t = proto.CloneOf(t)
+		t.Id = ulid.Make().String()
+	}
+	return t
+}
+
+// withIDUnlessDerived is like withID, but leaves the ID to the server if that can derive it from the source.
+func withIDUnlessDerived(t *pb.Transfer) *pb.Transfer {
+	if t.GetSource().GetUrl() == "" || t.GetUpload().GetSpooled() {
+		return withID(t)
+	}
+	return t
+}
+
+// Maximum number of transfers and bytes in one batch.
 const (
-	maxCreate      = 1000
-	maxCreateBytes = 1 << 20
+	maxBatch      = 1000
+	maxBatchBytes = 1 << 20
 )
+
+// batches splits transfers into batches that one call can carry.
+func batches(transfers []*pb.Transfer) iter.Seq[[]*pb.Transfer] {
+	return func(yield func([]*pb.Transfer) bool) {
+		for rest := transfers; len(rest) > 0; {
+			n := 1
+			for size := proto.Size(rest[0]); n < min(len(rest), maxBatch); n++ {
+				if size += proto.Size(rest[n]); size > maxBatchBytes {
+					break
+				}
+			}
+			if !yield(rest[:n]) {
+				return
+			}
+			rest = rest[n:]
+		}
+	}
+}
 
 // CreateMany is like [Client.Create] for many transfers, which it sends in batches. The results are in the same order
 // as the transfers. If one transfer is rejected, the others are still created. If a batch fails, the results of the
 // earlier batches are returned.
 func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest) ([]*pb.CreateTransferResult, error) {
 	var results []*pb.CreateTransferResult
-	for rest := req.GetTransfers(); len(rest) > 0; {
+	for batch := range batches(req.GetTransfers()) {
 		part := &pb.CreateTransfersRequest{Start: req.Start, NewDestinations: req.GetNewDestinations(), Brief: req.GetBrief()}
-		for size := 0; len(rest) > 0 && len(part.Transfers) < maxCreate; rest = rest[1:] {
-			t := rest[0]
-			size += proto.Size(t)
-			if size > maxCreateBytes && len(part.Transfers) > 0 {
-				break
-			}
-			if t.GetId() == "" {
-				t = proto.CloneOf(t)
-				t.Id = ulid.Make().String()
-			}
-			part.Transfers = append(part.Transfers, t)
+		for _, t := range batch {
+			part.Transfers = append(part.Transfers, withID(t))
 		}
 		answer, err := call[*pb.CreateTransfersResponse](ctx, c, operation{name: "create transfers"}, part)
+		if err != nil {
+			return results, err
+		}
+		results = append(results, answer.GetResults()...)
+	}
+	return results, nil
+}
+
+// Ensure makes the destination of t current, as the commands get, cp and put do. It creates a transfer, joins or resumes
+// an earlier one, or finds that nothing needs to be copied. Wait for the transfer in the response. Unlike
+// [Client.Create], it asks the source whether an earlier result is still current. options may be nil.
+func (c *Client) Ensure(ctx context.Context, t *pb.Transfer, options *pb.EnsureOptions) (*pb.EnsureTransferResponse, error) {
+	op := operation{name: "ensure transfer", id: t.GetId(), noTimeout: true}
+	return call[*pb.EnsureTransferResponse](ctx, c, op, &pb.EnsureTransferRequest{Transfer: withIDUnlessDerived(t), Options: options})
+}
+
+// EnsureMany is like [Client.Ensure] for many transfers, which it sends in batches as [Client.CreateMany] does. For the
+// error of a result, see [ErrorOfResult].
+func (c *Client) EnsureMany(ctx context.Context, req *pb.EnsureTransfersRequest) ([]*pb.EnsureTransferResponse, error) {
+	var results []*pb.EnsureTransferResponse
+	for batch := range batches(req.GetTransfers()) {
+		part := &pb.EnsureTransfersRequest{Options: req.GetOptions(), Brief: req.GetBrief()}
+		for _, t := range batch {
+			part.Transfers = append(part.Transfers, withIDUnlessDerived(t))
+		}
+		answer, err := call[*pb.EnsureTransfersResponse](ctx, c, operation{name: "ensure transfers", noTimeout: true}, part)
 		if err != nil {
 			return results, err
 		}
