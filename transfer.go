@@ -47,7 +47,6 @@ type Transfer struct {
 	HTTPStatus      int        // status of the last response, or 0; may be 206 for a completed download
 	Err             error      // why the transfer is waiting, failed or was canceled
 	Attention       error      // set if it needs attention: a failure, a stall, a warning, or a failed Group.Run
-	SourceNotAsked  bool       // set only by Start: an earlier result was reused, and the source may have changed
 
 	m     *Manager
 	queue string
@@ -73,7 +72,6 @@ func (m *Manager) snapshot(state *pb.Transfer) *Transfer {
 		queue:      state.GetGroup(),
 		attempts:   state.GetAttempts(),
 	}
-	t.SourceNotAsked = state.GetSourceNotAsked()
 	delete(t.Labels, keepLabel)
 	if progress != nil && progress.BytesTotal != nil {
 		t.Total = progress.GetBytesTotal()

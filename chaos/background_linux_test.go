@@ -196,22 +196,6 @@ func TestThen(t *testing.T) {
 	l.says(l.run("godwit status"), "Needs attention", "--then command exited with code 3")
 }
 
-func TestDetachedRepeatSaysThatItHasNotAsked(t *testing.T) {
-	l := newLaptop(t)
-	l.run("godwit get $URL/free0 $URL/free1")
-	l.says(l.run("godwit get --detach --then 'cat >one' $URL/free0"), "free0: already complete; the server was not asked")
-	l.says(l.run("godwit get --detach --then 'cat >list' $URL/free0 $URL/free1 $URL/free2"), "2 files: already complete; the server was not asked")
-	l.run("godwit get --detach --then 'cat >asked' --if-newer $URL/free0 $URL/free1")
-	l.awaitQuiet()
-	l.run("godwit get -o json $URL/free0 $URL/free1 $URL/free2 $URL/free3 >json")
-	for name, want := range map[string]int{"one": 1, "list": 2, "asked": 0, "json": 3} {
-		text, err := os.ReadFile(l.path(name))
-		if got := bytes.Count(text, []byte("source.not_asked")); got != want || err != nil {
-			t.Errorf("%s has the warning %d times (%v), want %d:\n%s", name, got, err, want, text)
-		}
-	}
-}
-
 // TestDetachOmitsNoStep covers what a foreground command does before its last transfer, or after it.
 func TestDetachOmitsNoStep(t *testing.T) {
 	l := newLaptop(t)

@@ -100,7 +100,7 @@ func TestDetachedDownloadIsNamedLater(t *testing.T) {
 			l.says(l.run("godwit transfer watch "+id), "report.bin")
 			l.awaitQuiet()
 			l.says(l.run("cat ended"), "COMPLETED", "to/report.bin")
-			l.says(l.run(getNameless), "already complete")
+			l.says(l.run(getNameless), "unchanged on the server")
 
 			setMood(silent)
 			id = l.detach(getNameless)
@@ -121,6 +121,7 @@ func TestLateNameHasTheOutcomeOfAnEarlyOne(t *testing.T) {
 		"skip a file":            {foreign, getNameless + " --if-exists skip", "", "report.bin", "old"},
 		"another URL":            {otherURL, getNameless, "name.collision", "report.bin", "2"},
 		"skip another URL":       {otherURL, getNameless + " --if-exists skip", "name.collision", "report.bin", "2"},
+		"the same URL":           {getNameless, getNameless, "", "report.bin", "1"},
 		"overwrite the same URL": {getNameless, getNameless + " --if-exists overwrite", "", "report.bin", "1"},
 		"overwrite another URL":  {otherURL, getNameless + " --if-exists overwrite", "", "report.bin", "1"},
 	} {

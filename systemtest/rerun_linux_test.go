@@ -172,7 +172,7 @@ func TestStartWithIDChecksTheFile(t *testing.T) {
 		"restore":   func() error { return errors.Join(os.Remove(r.Path), os.WriteFile(r.Path, []byte(content), 0o600)) },
 	} {
 		check(t, change())
-		if got := must(m.Start(w.ctx, r)); !got.SourceNotAsked || w.held.Load() != 1 {
+		if got := must(m.Start(w.ctx, r)); got.Status != godwit.Completed || w.held.Load() != 1 {
 			t.Errorf("%s: after %d requests, the state is %+v", name, w.held.Load(), got)
 		}
 	}

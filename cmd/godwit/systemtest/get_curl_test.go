@@ -106,7 +106,8 @@ func TestCopyAsCurl(t *testing.T) {
 	}
 
 	w.exits(t, 0, "get", url, "--data-raw", "report=1")
-	w.exits(t, 0, "get", url, "--data-raw", "report=1")
+	w.exits(t, 5, "get", url, "--data-raw", "report=1")
+	w.exits(t, 0, "get", url, "--data-raw", "report=1", "--if-exists", "overwrite")
 	w.exits(t, 5, "get", url, "--data-raw", "report=2")
 
 	t.Setenv("GODWIT_INSECURE", "true") // a setting of serve

@@ -197,7 +197,6 @@ func TestHarmlessDownloads(t *testing.T) {
 		if out := s.get(0, asList); out != "" {
 			s.Errorf("the command prints %q", out)
 		}
-		s.loggedIn.Store(s.name != "") // a repeated command must not fetch the file again
 		s.get(0, asList)
 		s.wantSaved(cmp.Or(s.body, articlePage))
 	})
@@ -329,7 +328,7 @@ func TestPageInPlaceOfTheFileFails(t *testing.T) {
 	})
 }
 
-// With the header Accept, a download saves the page without a warning, as version 0.6.0 did without it.
+// With the header Accept, a download saves the page without a warning.
 func TestSavedPageIsReplaced(t *testing.T) {
 	eachPageCase(t, []pageCase{
 		{path: "/cells.h5ad", target: "@/login", header: `ETag: "form"`},
@@ -344,17 +343,16 @@ func TestSavedPageIsReplaced(t *testing.T) {
 	})
 }
 
-func TestSavedPageWithoutRecordIsNoResult(t *testing.T) {
+func TestSavedPageWithoutRecordIsReplaced(t *testing.T) {
 	s := newPageSite(t, pageCase{path: "/cells.xyz"})
 	s.get(0, false) // nothing shows yet that this is no page
 	forget := []string{"transfer", "rm", filepath.Join(s.dir, "out", "cells.xyz"), "--data-dir", filepath.Join(s.dir, "data")}
-	for _, exit := range []int{0, 5} {
-		if got := run(t.Context(), forget, http.NoBody, io.Discard, io.Discard); got != 0 {
-			t.Fatalf("transfer rm exits with %d", got)
-		}
-		s.get(exit, false)
-		s.loggedIn.Store(true)
+	if got := run(t.Context(), forget, http.NoBody, io.Discard, io.Discard); got != 0 {
+		t.Fatalf("transfer rm exits with %d", got)
 	}
+	s.loggedIn.Store(true)
+	s.get(0, false)
+	s.wantSaved(zipStart)
 }
 
 func TestMessageInPlaceOfTheRest(t *testing.T) {

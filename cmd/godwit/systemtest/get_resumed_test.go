@@ -89,15 +89,18 @@ func TestListTakesOneCommit(t *testing.T) {
 		hub.Set(hftest.Faults{})
 		if name == "here" {
 			getWithCode(t, 0, "-i", "failed", name+"/")
+		} else {
+			getWithCode(t, 0, args...)
 		}
-		getWithCode(t, 0, args...)
+		expect('1')
+		getWithCode(t, 0, append(args, "--if-exists", "skip")...)
 		expect('1')
 
-		if out := getWithCode(t, 0, append(args, "--if-newer")...); !strings.Contains(out, "3 downloaded") {
+		if out := getWithCode(t, 0, args...); !strings.Contains(out, "3 downloaded") {
 			t.Errorf("the unchanged file was downloaded again:\n%s", out)
 		}
 		expect('2')
-		getWithCode(t, 0, args...)
+		getWithCode(t, 0, append(args, "--if-newer")...)
 
 		// Files that are gone hold the list at no commit.
 		push('3')
@@ -107,10 +110,11 @@ func TestListTakesOneCommit(t *testing.T) {
 		getWithCode(t, 0, args...)
 		expect('3')
 
-		// A kept file of another commit is no success.
+		// A list whose files are of two commits takes the latest.
 		push('4')
 		getWithCode(t, 0, append([]string{"hf://Org/model/a.bin", filepath.Join(root, name) + "/", "--if-newer"}, flags...)...)
-		getWithCode(t, 7, args...)
+		getWithCode(t, 0, args...)
+		expect('4')
 	}
 }
 
@@ -129,7 +133,8 @@ func TestListsThatNeedNoHub(t *testing.T) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return true
 	}})
-	getWithCode(t, 0, files...)
+	getWithCode(t, 7, files...)
+	getWithCode(t, 0, append(files, "--if-exists", "skip")...)
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	getWithCode(t, 0, append(files, "--if-exists", "skip")...)
 	getWithCode(t, 0, "hf://Org/model@"+commit+"/a.bin", "hf://Org/model@"+commit+"/b.bin", "pinned/", "--no-start")
@@ -232,11 +237,8 @@ func TestIfNewerAsksAgainForUnfinishedWork(t *testing.T) {
 			}
 		}
 		before := requests.Load()
-		if out := getWithCode(t, 0, args...); !strings.Contains(out, "still downloading; the server was not asked") {
-			t.Errorf("the repeated command printed %q", out)
-		}
-		if out := getWithCode(t, 0, append(args, "-o", "json")...); !strings.Contains(out, "source.not_asked") {
-			t.Errorf("the repeated command printed %q", out)
+		if out := getWithCode(t, 0, args...); !strings.Contains(out, id) {
+			t.Errorf("the repeated command printed %q, want %s", out, id)
 		}
 		if got := requests.Load(); got != before {
 			t.Errorf("the download has started over %d times", got-before)

@@ -41,7 +41,7 @@ func TestGetTakesTheNameFromTheServer(t *testing.T) {
 		if got, err := os.ReadFile(name); code != 0 || err != nil || string(got) != "content" {
 			t.Errorf("%s: exit %d, %q, %v", out, code, got, err)
 		}
-		if code, out := get(t, server.URL+"/download.php?id=1"); code != 0 || !strings.Contains(out, "already complete") {
+		if code, out := get(t, server.URL+"/download.php?id=1"); code != 0 || !strings.Contains(out, name) {
 			t.Errorf("again: exit %d, %s", code, out)
 		}
 	}

@@ -69,7 +69,6 @@ func TestRepeatedGetVerifiesChecksum(t *testing.T) {
 			if tt.expired {
 				w.succeeds(t, "transfer", "rm", name, server)
 				after(os.WriteFile(file, make([]byte, len(content)), 0o600), 9)
-				w.succeeds(t, "transfer", "rm", name, server)
 				after(os.WriteFile(file, content, 0o600), 0)
 			}
 			before := bytesRead(t)

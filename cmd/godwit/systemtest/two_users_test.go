@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,9 +18,7 @@ func TestResultOfAnotherUserDoesNotCount(t *testing.T) {
 	for _, scheme := range []string{"webdav", "http"} {
 		t.Run(scheme, func(t *testing.T) {
 			w := newCopyWorld(t)
-			var requests atomic.Int32
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				requests.Add(1)
 				name, _, _ := r.BasicAuth()
 				if scheme == "http" {
 					w.Header().Set("ETag", `"`+name+`"`)
@@ -39,10 +36,10 @@ func TestResultOfAnotherUserDoesNotCount(t *testing.T) {
 				}
 			}
 			get(0, "ann", "--user=ann:x")
-			before := requests.Load()
+			first, _ := os.Stat(file)
 			get(0, "ann", "--user=ann:renewed")
-			if requests.Load() != before {
-				t.Error("the server was asked about the result of the same user")
+			if now, _ := os.Stat(file); !os.SameFile(first, now) {
+				t.Error("the result of the same user was downloaded again")
 			}
 			get(5, "ann", "--user=bob:x")
 			get(0, "bob", "--user=bob:x", "--if-exists=overwrite")

@@ -124,8 +124,3 @@ func (s *Transfers) ReadTransfer(_ context.Context, r *pb.ReadTransferRequest, o
 	}
 	return out.Send(&pb.ReadTransferResponse{Data: []byte("0123456789")[r.GetOffset():]})
 }
-
-// FindResult always responds that there is no up-to-date result and that the source has not changed.
-func (*Transfers) FindResult(context.Context, *pb.FindResultRequest) (*pb.FindResultResponse, error) {
-	return &pb.FindResultResponse{SourceChanged: new(false)}, nil
-}

@@ -17,10 +17,6 @@ const (
 	CodeTimedOut    = "wait.timeout"
 	CodeInterrupted = "wait.interrupted"
 
-	// CodeNotAsked is the code of the warning that a download was already complete, so its source was not checked for
-	// changes.
-	CodeNotAsked = "source.not_asked"
-
 	// Error codes for state stores and their backups.
 	CodeStateDamaged  = "state.damaged"
 	CodeStateCopy     = "state.copy_invalid"

@@ -64,7 +64,6 @@ func (c *copyCommand) run(ctx context.Context, args []string) error {
 	if err := c.resolveIfExists(); err != nil {
 		return err
 	}
-	c.CheckRemote = true
 	last := len(args) - 1
 	if slices.Contains(args[:last], "") {
 		return cli.Usagef("SRC must not be empty")

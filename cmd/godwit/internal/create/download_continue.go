@@ -5,8 +5,8 @@ import (
 
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
-	"godwit/cmd/godwit/internal/submit"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/request"
 )
 
 // continueFrom implements --continue-from, which resumes a download from a partial file left by another program.
@@ -26,9 +26,12 @@ func (dl *downloader) continueFrom(all []*file) error {
 	if !info.Mode().IsRegular() {
 		return cli.Usagef("--continue-from: %s is not a regular file", cli.Printable(dl.partial))
 	}
-	if warning := submit.SegmentsWarning(dl.partial); warning != "" {
-		dl.warn("%s", warning)
-		return nil
+	for _, suffix := range request.ControlSuffixes {
+		if _, err := os.Lstat(dl.partial + suffix); err == nil {
+			dl.warn("cannot resume %s: found control file %s, so the partial download may have gaps",
+				cli.Printable(dl.partial), cli.Printable(dl.partial+suffix))
+			return nil
+		}
 	}
 	folder, err := address.CurrentFolder()
 	if err != nil {

@@ -71,8 +71,7 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 	if err != nil {
 		return err
 	}
-	dl.LaterID = later.ID()
-	earlier, err := dl.earlierName(ctx, s, f)
+	earlier, err := dl.earlierName(ctx, s, f, later.ID())
 	if err != nil {
 		return err
 	}
@@ -105,9 +104,10 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 }
 
 // earlierName returns the file name of the existing transfer that the download would resume, or "" if there is none.
-func (dl *downloader) earlierName(ctx context.Context, s *session.Session, f *file) (string, error) {
+// laterID is the ID that the download has if it was queued before its name was known.
+func (dl *downloader) earlierName(ctx context.Context, s *session.Session, f *file, laterID string) (string, error) {
 	if !dl.CustomID {
-		return dl.unfinishedName(ctx, s, f)
+		return dl.unfinishedName(ctx, s, f, laterID)
 	}
 	t, err := s.Get(ctx, f.request.ID())
 	switch {
@@ -121,7 +121,7 @@ func (dl *downloader) earlierName(ctx context.Context, s *session.Session, f *fi
 
 // unfinishedName returns the file name of an unfinished download of the same URL to the same folder, or "" if there is
 // none.
-func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file) (string, error) {
+func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file, laterID string) (string, error) {
 	unfinished := []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: place.RedactURL(f.request.Source), Statuses: unfinished}) {
 		if err != nil {
@@ -129,7 +129,7 @@ func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f 
 		}
 		name := place.Of(t.GetDestination().GetUrl()).NameInFolder()
 		named := *f.request
-		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID()) || strings.HasPrefix(t.GetId(), dl.LaterID)) {
+		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID()) || strings.HasPrefix(t.GetId(), laterID)) {
 			return name, nil
 		}
 	}

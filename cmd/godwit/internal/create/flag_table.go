@@ -520,7 +520,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     getCmd | mvCmd,
 				common: getCmd | mvCmd,
 				needs:  []condition{notStdout},
-				usage:  "what to do if the destination exists (default fail)",
+				usage:  "what to do if the destination exists (default fail, but get updates its own download)",
 			},
 			{
 				name:   "if-exists",

@@ -36,8 +36,8 @@ defaults to the current folder. To resume after an interruption or crash, run th
 If DEST is a folder, the file name comes from the URL or, failing that, from the server. Multiple
 URLs are saved to the same folder. A remote used as DEST must be a bucket or a local folder.
 
-A download to the same destination resumes even if the URL, token or host has changed. If the file
-is already complete, godwit reports that. Without --server, downloads run locally, and commands
+A download to the same destination resumes even if the URL, token or host has changed. A complete
+one is replaced if the source has changed. Without --server, downloads run locally, and commands
 that use the same data folder share one node.
 
 Use -r to download all files in a folder. A URL without a query may contain the wildcards *, ?

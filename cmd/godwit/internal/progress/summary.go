@@ -9,6 +9,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
+// Unchanged is the result for a file that its source confirmed.
+const Unchanged = "unchanged on the server"
+
 // Summary returns the result line for the completed transfer t. first is the transfer's state when the command found or
 // created it, and elapsed is the command's duration.
 func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
@@ -16,6 +19,9 @@ func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
 	words := []string{ShortSummary(t)}
 	if t.GetSkipped() && t.GetKeepIdentical() {
 		return strings.Join(append(words, "skipped: already exists with the same content"), "  ")
+	}
+	if t.GetSkipped() && t.GetIfExists() != pb.ExistsPolicy_SKIP && t.GetAttempts() > 0 {
+		return strings.Join(append(words, Unchanged), "  ")
 	}
 	if t.GetSkipped() {
 		return strings.Join(append(words, "skipped: already exists"), "  ")

@@ -8,7 +8,6 @@ import (
 	"os/signal"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 	"unicode/utf8"
@@ -54,10 +53,6 @@ type backgroundWork struct {
 	work     *background.Work
 	// unfinished reports whether any of the detached jobs is still incomplete.
 	unfinished bool
-
-	// detached is the set of IDs of transfers that were sent to the background. It is loaded on first use.
-	detached     map[string]bool
-	readDetached sync.Once
 }
 
 func newBackgroundWork(a *cli.App, t *Target, dataDir string) *backgroundWork {
@@ -74,7 +69,6 @@ func newBackgroundWork(a *cli.App, t *Target, dataDir string) *backgroundWork {
 // openHandover prepares to hand the command's jobs to a background worker for --detach.
 func (b *backgroundWork) openHandover(ctx context.Context, d *Detach, cfg node.EmbedConfig) (err error) {
 	b.work = &background.Work{Ticket: background.Ticket{Then: d.then, Notify: !b.quiet && onDesktop(b.app)}}
-	b.work.NotAsked = map[string]bool{}
 	if d.then != "" {
 		if b.work.Dir, err = os.Getwd(); err != nil {
 			return cli.Usagef("--then: cannot determine current folder: %v", err)
@@ -170,14 +164,6 @@ func (s *Session) Keep(id string, status pb.Transfer_Status, want *pb.Transfer) 
 	}
 }
 
-// KeepNotAsked records that a transfer was already complete and that its source was not checked for changes, so that
-// the --then command can be told.
-func (s *Session) KeepNotAsked(id string) {
-	if b := s.background; b != nil && b.work != nil && b.work.Then != "" {
-		b.work.NotAsked[id] = true
-	}
-}
-
 // KeepSync is like Keep, but for the current run of the sync m.
 func (s *Session) KeepSync(m *pb.Sync, kind background.RunKind) {
 	if b := s.background; b != nil && b.work != nil {
@@ -257,28 +243,6 @@ func (s *Session) InBackground() Followed {
 		}
 	}
 	return f
-}
-
-// WasDetached reports whether a transfer belongs to a background job, even an interrupted or paused one. It reads the
-// tickets only once, because it is called for every file in a list.
-func (s *Session) WasDetached(id string) bool {
-	b := s.background
-	if b == nil {
-		return false
-	}
-	b.readDetached.Do(func() {
-		// Ignore unreadable ticket files. Read the idle tickets first, so that a ticket that becomes active in between
-		// is seen by at least one of the two calls.
-		idle, _ := b.folder.Idle()
-		followed, _ := b.folder.Followed()
-		b.detached = map[string]bool{}
-		for _, t := range slices.Concat(idle, followed) {
-			for _, id := range t.Transfers {
-				b.detached[id] = b.detached[id] || t.Owner != background.Failed
-			}
-		}
-	})
-	return b.detached[id]
 }
 
 // keepPaused records that the user interrupted the given jobs, so that they stay paused. Otherwise a job whose

@@ -182,7 +182,8 @@ func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 			// Ignore the netrc default entry, which should be used only for hosts that the user named explicitly.
 			return strings.Cut(login.ReadNetrc(a).Login(host, false), ":")
 		},
-		Waiting: func(why string) { fmt.Fprintln(a.Stderr, "godwit: "+cli.Printable(why)) },
+		BackgroundTransfers: background.Folder{DataDir: dataDir}.Transfers,
+		Waiting:             func(why string) { fmt.Fprintln(a.Stderr, "godwit: "+cli.Printable(why)) },
 	}
 	if t.Configure != nil {
 		t.Configure(&cfg)

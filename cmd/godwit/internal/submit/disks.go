@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
 	"godwit/transfer/request"
@@ -12,22 +11,7 @@ import (
 
 // needsOtherDisk is the cancellation reason for a job whose disk was swapped. If the job were not canceled, its --then
 // command could process files on the wrong disk.
-
 const needsOtherDisk = "a different disk is now mounted; any partial data remains on the original disk"
-
-// isForOtherDisk reports whether err indicates that a transfer cannot resume because a different disk is mounted.
-func isForOtherDisk(err error) bool {
-	return err != nil && cli.Describe(err).GetField() == "transfer."+request.OtherDiskField
-}
-
-// cancelForOtherDisk cancels a transfer that requires a different disk, so that a new transfer can replace it.
-func (q *acquirer) cancelForOtherDisk(ctx context.Context, t *pb.Transfer) error {
-	if _, err := q.session.Cancel(ctx, t.GetId(), request.ReasonOtherDisk); err != nil {
-		return err
-	}
-	q.note("transfer " + t.GetId() + " was canceled: " + needsOtherDisk + ".")
-	return nil
-}
 
 // warnOfOtherDisk prints a warning if the previous sync run was canceled because the disk changed.
 func (f syncFollower) warnOfOtherDisk(ctx context.Context, m *pb.Sync) {

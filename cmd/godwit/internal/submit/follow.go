@@ -14,6 +14,10 @@ import (
 	"godwit/transfer/place"
 )
 
+func restartNote(t *pb.Transfer) string {
+	return progress.Name(t) + ": restarting because " + restartCause(t)
+}
+
 // restartCause describes the possible reasons why t restarted from the beginning.
 func restartCause(t *pb.Transfer) string {
 	from := place.Of(t.GetSource().GetUrl()).Scheme()
@@ -31,9 +35,8 @@ func restartCause(t *pb.Transfer) string {
 
 // followOne displays a transfer's progress until it finishes, and returns its final state. A failed transfer is not an
 // error. If limit is not nil and is exceeded, followOne returns early with an error that wraps [errGaveUp].
-func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, longRetry bool, limit *waitLimit) (*pb.Transfer, error) {
-	t := found.transfer
-	restarts := found.restarts
+func followOne(ctx context.Context, s *session.Session, t *pb.Transfer, d progress.Display, longRetry bool, limit *waitLimit) (*pb.Transfer, error) {
+	restarts := t.GetProgress().GetRestarts()
 	why := ""
 	d.Show(t)
 	for next, err := range s.WatchAndResume(ctx, t.GetId()) {
@@ -46,7 +49,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 		}
 		if n := next.GetProgress().GetRestarts(); n > restarts {
 			if next.GetError().GetCode() != string(errcode.StoreUnavailable) { // the display already shows this cause
-				d.Note(progress.Name(next) + ": restarting because " + restartCause(next))
+				d.Note(restartNote(next))
 			}
 			restarts = n
 		}

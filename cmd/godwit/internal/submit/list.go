@@ -3,6 +3,7 @@ package submit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"sync"
 	"time"
@@ -10,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
-	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	"godwit/node/config"
@@ -24,9 +24,6 @@ const (
 	watchedChunkSize = 256
 )
 
-// maxListedDownloads limits the number of previous downloads cached in memory, at about 3 KiB each.
-const maxListedDownloads = 20_000
-
 // maxHints limits the number of finished transfers that are kept in memory in order to print a hint.
 const maxHints = 1000
 
@@ -36,7 +33,8 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	if err != nil {
 		return err
 	}
-	r.pinCommits(ctx, s, all)
+	continued := unfinishedRun(ctx, s, all)
+	r.pinCommits(ctx, s, all, continued != "")
 	log, err := r.openLog()
 	if err != nil {
 		return err
@@ -54,27 +52,16 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 		printsIDs: r.Detached() || r.NoStart,
 		display:   display,
 		completed: r.fileLister(display),
-		acquirer: acquirer{
-			session:      s,
-			note:         display.Note,
-			start:        !r.NoStart,
-			detached:     r.Detached(),
-			quickCheck:   r.newQuickCheck(),
-			derivedID:    true,
-			onlyNewer:    r.OnlyNewer,
-			checkRemote:  r.CheckRemote,
-			continueFile: r.ContinueFile,
-			inScript:     !cli.IsTerminal(r.App.Stderr),
-			outage:       new(sharedOutage),
-		},
+		ensurer:   r.newEnsurer(s, display.Note),
+		id:        cmp.Or(continued, newRun()),
 		wait:      !r.Detached() && !r.NoStart,
 		paced:     paced,
 		ordered:   ordered,
-		maxListed: len(all),
 		reported:  r.isReported,
 		backlog:   newBacklog(),
 		brief:     len(all) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
 	}
+	l.ensurer.outage = new(sharedOutage)
 	switch {
 	case results.isSingle():
 		log.printLine = func(string) {}
@@ -154,17 +141,17 @@ type listRun struct {
 	backlog  *backlog
 	session  *session.Session
 	display  progress.Display
-	acquirer acquirer
-	wait     bool
-	paced    bool
+	ensurer  *ensurer
+	// id identifies the run; see [unfinishedRun].
+	id    string
+	wait  bool
+	paced bool
 	// ordered is true if transfers must be created one at a time, in list order.
 	ordered   bool
 	mayRevise bool // whether rejected transfers may be retried with a modified request
 	printsIDs bool // whether all IDs are printed at the end
 	// brief saves memory by only counting successful transfers instead of keeping their details.
-	brief     bool
-	maxListed int  // maximum number of previous transfers to prefetch
-	listed    bool // whether the prefetch has been attempted
+	brief bool
 }
 
 func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
@@ -185,9 +172,6 @@ func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome) {
 // calls change on each one, and runs it again if change returns true.
 func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer) bool) {
 	l.mayRevise = false
-	// Invalidate the cache of previous downloads.
-	l.listed = true
-	l.acquirer.last = nil
 	for _, o := range all {
 		if change == nil || ctx.Err() != nil || !o.refused() {
 			continue
@@ -231,7 +215,7 @@ func (l *listRun) run(ctx context.Context, all []*outcome) {
 
 // submit finds or creates the transfers in a chunk, and logs those that are already done or have failed.
 func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
-	l.acquireAll(ctx, chunk)
+	l.ensureAll(ctx, chunk)
 	for _, o := range chunk {
 		if o.err != nil || o.done {
 			l.settle(o)
@@ -239,97 +223,76 @@ func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
 	}
 }
 
-func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
-	var completed map[*outcome]*pb.Transfer
+// message returns the request for an entry.
+func (l *listRun) message(o *outcome) *pb.Transfer {
+	want := o.want.Message()
+	if o.want.isDownload() {
+		want.ListRun = &l.id
+	}
+	return want
+}
+
+// ensureAll sends the entries of a chunk in one call. Those that must be sent again are then sent one by one.
+func (l *listRun) ensureAll(ctx context.Context, chunk []*outcome) {
 	var g errgroup.Group
-	if l.ordered { // createNew would reorder new destinations ahead of existing ones
+	g.SetLimit(session.MaxCalls)
+	if l.ordered {
 		g.SetLimit(1)
 	} else {
-		g.SetLimit(session.MaxCalls)
-		completed = l.createNew(ctx, chunk)
+		chunk = l.ensureBatch(ctx, chunk)
 	}
 	for _, o := range chunk {
 		// After an interrupt, do not query any more sources or start any more downloads.
-		stopped := ctx.Err() != nil && l.session.Embedded() && l.acquirer.start
-		if o.id != "" || stopped {
-			continue
+		if ctx.Err() != nil && l.session.Embedded() && l.ensurer.options.GetStart() {
+			break
 		}
-		o.activate()
-		q := l.acquirerFor(ctx, o.want, completed[o])
 		g.Go(func() error {
-			found, err := q.acquire(ctx, o.want.Message())
-			o.done = found.done
-			o.unchanged = found.unchanged
-			o.leftRunning = found.leftRunning
-			o.err = err
-			if found.transfer != nil {
-				l.begin(o, found.transfer)
-			}
+			found, err := l.ensurer.ensure(ctx, l.message(o))
+			l.record(o, found, err)
 			return nil // one failure does not stop the others
 		})
 	}
 	_ = g.Wait() // the goroutines never return an error
 }
 
-// acquirerFor returns an acquirer with a prefilled cache of previous transfers.
-func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Transfer) acquirer {
-	// Errors can be ignored here, because the per-transfer lookups will report them.
-	switch {
-	case only != nil:
-		q := l.acquirer
-		q.last = lastDownloads{}
-		q.last.add(only)
-		return q
-	case l.listed:
-	case want.Options.GetDirection() == pb.Transfer_UPLOAD:
-		l.acquirer.lastUploads, _ = listUploads(ctx, l.session, l.maxListed)
-	default:
-		l.acquirer.last, _ = listDownloads(ctx, l.session, min(l.maxListed, maxListedDownloads))
+// ensureBatch sends entries in one call, and returns those that must be sent again.
+func (l *listRun) ensureBatch(ctx context.Context, chunk []*outcome) (again []*outcome) {
+	ctx, cancel := withGrace(ctx, callGrace)
+	defer cancel()
+	q := l.ensurer
+	req := &pb.EnsureTransfersRequest{Options: q.options, Brief: l.brief}
+	for _, o := range chunk {
+		req.Transfers = append(req.Transfers, q.prepare(l.message(o)))
 	}
-	l.listed = true
-	return l.acquirer
+	results, _ := l.session.EnsureMany(ctx, req) // an error recurs for each entry
+	for i, result := range results {
+		err := client.ErrorOfResult(result)
+		if e, ok := errors.AsType[*client.Error](err); ok && q.retriesAfter(e) {
+			again = append(again, chunk[i])
+			continue
+		}
+		found, err := q.accept(ctx, req.Transfers[i], result, err)
+		l.record(chunk[i], found, err)
+	}
+	return append(again, chunk[len(results):]...)
 }
 
-// createNew creates the downloads whose destinations are unused in one API call, and returns those that are already complete.
-func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]*pb.Transfer {
-	if l.acquirer.onlyNewer || l.acquirer.continueFile {
-		return nil
+// record stores the node's response for an entry, or its error.
+func (l *listRun) record(o *outcome, found *pb.EnsureTransferResponse, err error) {
+	o.activate()
+	o.err = err
+	if err == nil {
+		o.done = isCurrent(found)
+		l.begin(o, found.GetTransfer())
 	}
-	ctx, cancel := withGrace(ctx, time.Second)
-	defer cancel()
-	req := &pb.CreateTransfersRequest{Start: &l.acquirer.start, NewDestinations: true, Brief: l.brief}
-	var asked []*outcome
-	for _, o := range chunk {
-		if o.want.Options.GetDirection() != pb.Transfer_UPLOAD {
-			want := o.want.Message()
-			want.AutoName = nil // new destinations need no name check
-			deferJoin(want)
-			req.Transfers = append(req.Transfers, want)
-			asked = append(asked, o)
-		}
-	}
-	// If the call fails or the server does not support it, each transfer is created separately.
-	results, _ := l.session.CreateMany(ctx, req)
-	completed := map[*outcome]*pb.Transfer{}
-	for i, result := range results {
-		switch t := result.GetTransfer(); {
-		case t.GetStatus() == pb.Transfer_COMPLETED:
-			completed[asked[i]] = t
-		case t == nil, client.Terminal(t.GetStatus()), readsLocalFile(t), t.GetDeferJoin():
-		case session.Unattended(t), liveStep(t, l.acquirer.start) == stepFollow:
-			l.begin(asked[i], t)
-		}
-	}
-	return completed
 }
 
 // begin records the initial state of a transfer that was found or created.
 func (l *listRun) begin(o *outcome, t *pb.Transfer) {
-	o.activate()
 	o.update(t)
 	o.id = t.GetId()
 	o.resumed = t.GetProgress().GetBytesDone()
-	o.limit = l.acquirer.newWaitLimit(o.want.Options, t)
+	o.limit = l.ensurer.newWaitLimit(o.want.Options, t)
 	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow displays it later
 		l.display.Show(t)
 	}
@@ -375,10 +338,6 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 
 // end handles the final state of a watched transfer.
 func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
-	if keptWhatExisted(t) {
-		o.err = verifyKept(ctx, l.session, t, o.want.Message())
-		l.trim(o)
-	}
 	if o.failure() == nil {
 		l.completed(t)
 	}
@@ -429,7 +388,7 @@ func (l *listRun) watch(ctx context.Context, all []*outcome) iter.Seq2[*pb.Trans
 func (l *listRun) observe(o *outcome, t *pb.Transfer) {
 	o.why = lastReason(o.why, o.last, t)
 	o.update(t)
-	if o.why == "" && !keptWhatExisted(t) {
+	if o.why == "" {
 		l.trim(o)
 	}
 }

@@ -16,8 +16,9 @@ import (
 )
 
 // pinCommits pins all downloads from the same repository revision to a single commit. Otherwise a concurrent
-// push could mix files from two versions of a model. See TestListTakesOneCommit.
-func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Request) {
+// push could mix files from two versions of a model. See TestListTakesOneCommit. continues is set if the list continues
+// an earlier run.
+func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Request, continues bool) {
 	revisions := map[place.RepoPath][]*Request{}
 	for _, want := range all {
 		if place.SchemeOf(want.Source).Repositories && want.isDownload() && commitIn(want.Options.GetHeaders()) == "" {
@@ -35,7 +36,7 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 		if len(files) == 1 || place.IsCommit(revision.Revision) {
 			continue
 		}
-		commit, err := r.chooseCommit(ctx, s, revision.ID, files, retries)
+		commit, err := r.chooseCommit(ctx, s, revision.ID, files, continues, retries)
 		if handsOver && ctx.Err() == nil && isUnreachable(err) {
 			r.App.Warn("hub is unreachable: files in " + revision.ID + " may be downloaded from different commits; " +
 				"to pin a commit, add @COMMIT to the URLs")
@@ -67,8 +68,10 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 func (r *Runner) outlivesCommand() bool { return r.Detached() || r.NoStart }
 
 // chooseCommit returns the repository commit to download files from, or "" if none needs to be pinned.
-func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, retries func(*client.Error) bool) (string, error) {
-	if !r.CheckRemote && !overwrites(files[0].Options) {
+func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, continues bool, retries func(*client.Error) bool) (string, error) {
+	options := files[0].Options
+	updates := options.GetIfExists() == pb.ExistsPolicy_IF_EXISTS_UNSPECIFIED && !options.GetKeepIdentical()
+	if options.GetIfExists() == pb.ExistsPolicy_SKIP || (updates && continues) {
 		isMissing := func(file *Request) bool {
 			_, err := os.Lstat(localFile(s, file.Message()))
 			return err != nil
@@ -80,7 +83,7 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 			return commit, err
 		}
 	}
-	q := acquirer{session: s, note: r.note}
+	q := ensurer{session: s, note: r.note}
 	for _, file := range files {
 		var found *pb.InspectSourceResponse
 		err := q.withRetries(ctx, file.Message(), retries, func() (err error) {
@@ -113,7 +116,7 @@ func previousCommit(ctx context.Context, s *session.Session, repository string, 
 		case !client.Terminal(t.GetStatus()):
 			return read, nil
 		case t.GetStatus() == pb.Transfer_COMPLETED && t.GetFinishTime().AsTime().After(latest):
-			if inPlace, err := resultInPlace(ctx, s, t); inPlace || err != nil {
+			if _, err := os.Lstat(localFile(s, t)); err == nil || localFile(s, t) == "" {
 				latest = t.GetFinishTime().AsTime()
 				commit = read
 			}

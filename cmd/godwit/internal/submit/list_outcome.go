@@ -35,16 +35,14 @@ func (o *outcome) activate() {
 
 // state tracks the progress of one transfer in a list.
 type state struct {
-	id          string // transfer ID, or "" if the transfer has not been created yet
-	position    int64
-	status      pb.Transfer_Status
-	done        bool  // the transfer had already completed and its output still exists
-	skipped     bool  // the existing destination was left unchanged
-	unchanged   bool  // the server confirmed that the source has not changed
-	leftRunning bool  // --if-newer was not applied because the download is still running
-	logged      bool  // the result has been written to the report
-	printed     bool  // the error has been printed
-	resumed     int64 // bytes transferred by previous commands
+	id       string // transfer ID, or "" if the transfer has not been created yet
+	position int64
+	status   pb.Transfer_Status
+	done     bool  // the transfer had already completed and its output still exists
+	skipped  bool  // the existing destination was left unchanged
+	logged   bool  // the result has been written to the report
+	printed  bool  // the error has been printed
+	resumed  int64 // bytes transferred by previous commands
 	// last is the latest state of the transfer. It is set to nil to save memory when it is no longer needed.
 	last *pb.Transfer
 	err  error

@@ -32,11 +32,10 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	if ctx.Err() == nil {
 		r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
 	}
-	r.reportNotAsked(s, all, list)
 	if ctx.Err() == nil && !r.Detached() {
 		// Dismiss warnings that these downloads have made obsolete. The destinations of successful transfers are no
 		// longer in memory, so check the warnings for all destinations.
-		DismissWarnings(ctx, s, func(string) bool { return true })
+		DismissWarnings(ctx, s, list.GetTransfers(), func(string) bool { return true })
 		r.markListSeen(ctx, s, all)
 	}
 	sum := results.summary(all)
@@ -45,11 +44,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 		case r.Detached() || r.NoStart:
 			printIDs(w, all)
 		case !r.Quiet.Quiet:
-			fmt.Fprintf(w, "%s  %s", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
-			if sum.Kept > 0 {
-				fmt.Fprint(w, r.notAsked(results.first.Message()))
-			}
-			fmt.Fprintln(w)
+			fmt.Fprintf(w, "%s  %s\n", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
 		}
 	})
 	lost := slices.IndexFunc(all, (*outcome).lostAccess)

@@ -14,6 +14,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
 )
 
 // maxSavedRest is the maximum number of remaining list entries to save after an interrupt. More would take too long.
@@ -64,7 +65,7 @@ func (l *listRun) refresh(ctx context.Context, all []*outcome) {
 			if _, err := os.Lstat(path); path != "" && err != nil {
 				return nil
 			}
-			if t, _ := l.session.Get(ctx, o.id); client.Terminal(t.GetStatus()) && !keptWhatExisted(t) {
+			if t, _ := l.session.Get(ctx, o.id); client.Terminal(t.GetStatus()) {
 				o.err = nil
 				o.update(t)
 			}
@@ -79,23 +80,40 @@ func (l *listRun) saveRest(ctx context.Context, rest []*outcome, note func(strin
 	if len(rest) == 0 || !l.session.Embedded() {
 		return
 	}
-	asksSources := l.acquirer.onlyNewer || l.acquirer.continueFile
+	asksSources := l.ensurer.options.GetIfNewer() || l.ensurer.options.GetContinueFile()
 	if asksSources || (len(rest) > maxSavedRest && l.paced && rest[0].want.mayWait()) {
 		note(fmt.Sprintf("%d files in the list were not started. To transfer them, run the same command again.", len(rest)))
 		return
 	}
 	note("Saving the rest of the list. If you interrupt again, you will need to rerun the same command.")
 	l.display = &progress.Silent{Notes: io.Discard, Errors: io.Discard}
-	pauses := l.acquirer.start
-	l.acquirer.start = false
+	pauses := l.ensurer.options.GetStart()
+	l.ensurer.options.Start = new(false)
 	for chunk := range slices.Chunk(rest, watchedChunkSize) {
 		if chunk[0].want.isDownload() {
-			l.createNew(context.WithoutCancel(ctx), chunk) // checking previous downloads might send network requests
+			l.saveNew(context.WithoutCancel(ctx), chunk)
 		} else {
-			l.acquireAll(ctx, chunk)
+			l.ensureAll(ctx, chunk)
 		}
 		if pauses {
 			l.session.PauseNow(unfinishedIDs(chunk)...)
+		}
+	}
+}
+
+// saveNew creates the downloads whose destinations have no transfer yet. Deciding about the others could mean waiting for
+// their sources, so they are left to the next command.
+func (l *listRun) saveNew(ctx context.Context, chunk []*outcome) {
+	req := &pb.CreateTransfersRequest{Start: new(false), NewDestinations: true, Brief: l.brief}
+	for _, o := range chunk {
+		want := l.message(o)
+		want.AutoName = nil // new destinations need no name check
+		req.Transfers = append(req.Transfers, want)
+	}
+	results, _ := l.session.CreateMany(ctx, req) // the next command creates those that are missing
+	for i, result := range results {
+		if t := result.GetTransfer(); t != nil && !client.Terminal(t.GetStatus()) {
+			l.record(chunk[i], &pb.EnsureTransferResponse{Transfer: t}, nil)
 		}
 	}
 }

@@ -10,16 +10,6 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// mayReportMove reports whether an earlier, completed move can be reported as the result of this command.
-func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
-	if !done.GetRemoveSource() || numberInSeries(done.GetId(), want.GetId()) == 0 {
-		return false
-	}
-	// Report a completed move only once. Running the command again should then fail because the source is gone, as it
-	// does with mv.
-	return !q.derivedID || (!q.detached && done.GetAcknowledgeTime() == nil)
-}
-
 // printAllWarnings prints the transfers' warnings. Moves that fell back to copying are summarized in one line.
 func (r *Runner) printAllWarnings(all []*pb.Transfer) {
 	copied := 0

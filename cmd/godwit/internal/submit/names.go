@@ -18,7 +18,9 @@ import (
 	"godwit/cmd/godwit/internal/session"
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/webpage"
 )
 
@@ -169,6 +171,23 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 	}
 }
 
+// sourceOf returns a download's source with its headers.
+func sourceOf(want *pb.Transfer) place.End {
+	source := place.EndAt(want.GetSource().GetUrl())
+	for _, h := range slices.Concat(want.GetHeaders(), want.GetSource().GetHeaders()) {
+		source.Headers = append(source.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
+	}
+	return source
+}
+
+func responseOf(r *pb.Response) content.Response {
+	response := content.Response{ActualURL: r.GetActualUrl()}
+	for _, h := range r.GetHeaders() {
+		response.Headers = append(response.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
+	}
+	return response
+}
+
 func isSilent(e *client.Error) bool { return e.Code == string(errcode.Timeout) }
 
 // IsBusy reports whether err indicates that the server is throttling requests.
@@ -190,7 +209,6 @@ func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all [
 	for n, lines := range unnamed {
 		own := *l
 		own.backlog = newBacklog()
-		own.listed = true
 		hosts.Go(func() {
 			<-n.done
 			n.Apply()

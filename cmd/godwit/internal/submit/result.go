@@ -22,7 +22,7 @@ type Result struct {
 
 // TransferResult returns the result of a transfer that has finished or exhausted its normal retries.
 func TransferResult(t *pb.Transfer) Result {
-	v := Result{Name: t.GetId(), Status: t.GetStatus().String(), Err: failureOf(t), Attention: t.GetAttention()}
+	v := Result{Name: t.GetId(), Status: t.GetStatus().String(), Err: client.ErrorOf(t), Attention: t.GetAttention()}
 	if t.GetDestination() != nil {
 		v.Name = progress.Name(t)
 	}

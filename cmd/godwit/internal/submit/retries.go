@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -31,7 +32,7 @@ func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Poli
 }
 
 // withRetries calls fn and retries it on failure, printing a message before each retry.
-func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, fn func() error) error {
+func (q *ensurer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, fn func() error) error {
 	why := ""
 	policy := retryPolicy(want, retries)
 	policy.Waiting = func(cause error, delay time.Duration) {
@@ -51,7 +52,7 @@ func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries f
 func InspectWithRetries(
 	ctx context.Context, s *session.Session, want *pb.Transfer, req *pb.InspectSourceRequest, unavailable bool, note func(line string),
 ) (found *pb.InspectSourceResponse, err error) {
-	q := acquirer{session: s, note: note}
+	q := ensurer{session: s, note: note}
 	name := place.FileName(want.GetSource().GetUrl()) // omit the query string from messages
 	named := &pb.Transfer{Destination: &pb.Endpoint{Url: name}, Retries: want.Retries}
 	retries := func(e *client.Error) bool { return e.Busy || (unavailable && WorthRetrying(e)) }
@@ -77,25 +78,31 @@ func WorthRetrying(e *client.Error) bool {
 	return errcode.WorthRetrying(errcode.Code(e.Code), errcode.Reason(e.Reason))
 }
 
-// isBucketDown reports whether a bucket or disk is unavailable for a reason that may be temporary.
-func isBucketDown(e *client.Error) bool {
-	return e.Code == string(errcode.StoreUnavailable) && WorthRetrying(e)
+// isDown reports whether a request failed because its source or destination is unavailable for a reason that may be
+// temporary. An error that names no field concerns the node itself or its state store.
+func isDown(e *client.Error) bool {
+	area, _, _ := strings.Cut(e.Code, ".")
+	ofServer := area == "net" || area == "http" || e.Code == string(errcode.StoreUnavailable)
+	return ofServer && e.Field != "" && WorthRetrying(e)
 }
 
-// whileUnavailable calls fn and retries it while a bucket is busy. Unless the command is detached, it also retries
-// while the bucket is down.
-func (q *acquirer) whileUnavailable(ctx context.Context, want *pb.Transfer, isDown func(*client.Error) bool, fn func() error) error {
-	retries := func(e *client.Error) bool {
-		return e.Busy || (isDown(e) && !q.detached && !q.outage.outlastedRetries())
-	}
-	err := q.withRetries(ctx, want, retries, fn)
+// retriesAfter reports whether a request is sent again after e. A detached command does not wait for a bucket, because
+// the node queues the transfer if that can help.
+func (q *ensurer) retriesAfter(e *client.Error) bool {
+	leavesBucket := q.options.GetDetached() && e.Code == string(errcode.StoreUnavailable)
+	return e.Busy || (isDown(e) && !leavesBucket && !q.outage.outlastedRetries())
+}
+
+// whileUnavailable calls fn, and retries it as [ensurer.retriesAfter] says.
+func (q *ensurer) whileUnavailable(ctx context.Context, want *pb.Transfer, fn func() error) error {
+	err := q.withRetries(ctx, want, q.retriesAfter, fn)
 	e, failed := errors.AsType[*client.Error](err)
 	q.outage.record(failed && isDown(e))
 	return err
 }
 
 // sharedOutage is a circuit breaker shared by the files in a list. Once one file exhausts its retries on an unavailable
-// bucket, the others fail fast, so that a long list still finishes. It is safe for concurrent use. A nil *sharedOutage
+// server, the others fail fast, so that a long list still finishes. It is safe for concurrent use. A nil *sharedOutage
 // never trips.
 type sharedOutage struct{ exhausted atomic.Bool }
 
@@ -106,29 +113,4 @@ func (o *sharedOutage) record(failed bool) {
 	if o != nil {
 		o.exhausted.Store(failed)
 	}
-}
-
-// submitWithRetries invokes call to create or replace the transfer want, retrying as [acquirer.whileUnavailable] does.
-func (q *acquirer) submitWithRetries(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
-	// Treat an error as a bucket outage only if it names a field of the request. Otherwise it is the node's own state
-	// store that is unavailable.
-	isDown := func(e *client.Error) bool { return isBucketDown(e) && e.Field != "" }
-	err = q.whileUnavailable(ctx, want, isDown, func() (err error) {
-		t, err = call()
-		q.mustJoin = q.mustJoin || t.GetDeferJoin()
-		return err
-	})
-	if t.GetSourceNotAsked() {
-		t.SourceNotAsked = nil // the command may still check the source; see [WithNotAsked]
-	}
-	return t, err
-}
-
-// verifyWithRetries is like [verifyResult], but retries as [acquirer.whileUnavailable] does.
-func (q *acquirer) verifyWithRetries(ctx context.Context, t, want *pb.Transfer) (inPlace bool, err error) {
-	err = q.whileUnavailable(ctx, want, isBucketDown, func() (err error) {
-		inPlace, err = verifyResult(ctx, q.session, t, want)
-		return err
-	})
-	return inPlace, err
 }

@@ -9,11 +9,11 @@ import (
 )
 
 // countCalls returns how often a submission is attempted if it always fails with refusal.
-func countCalls(t *testing.T, q acquirer, want *pb.Transfer, refusal *client.Error) (calls int) {
+func countCalls(t *testing.T, q ensurer, want *pb.Transfer, refusal *client.Error) (calls int) {
 	q.note = func(string) {}
-	_, err := q.submitWithRetries(t.Context(), want, func() (*pb.Transfer, error) {
+	err := q.whileUnavailable(t.Context(), want, func() error {
 		calls++
-		return nil, refusal
+		return refusal
 	})
 	if client.CodeOf(err) != refusal.Code {
 		t.Errorf("got %v, want %s", err, refusal.Code)
@@ -40,10 +40,11 @@ func TestSubmissionRetriesTemporaryErrors(t *testing.T) {
 		"wrong password":   {refusal: &client.Error{Code: "store.denied", Field: field}, calls: 1},
 		"missing bucket":   {refusal: &client.Error{Code: "source.not_found", Field: field}, calls: 1},
 		"HTTPS to HTTP":    {refusal: &client.Error{Code: "tls.handshake", Field: field}, calls: 1},
+		"source down":      {refusal: &client.Error{Code: "net.connect", Field: "transfer.source.url"}, detached: true, calls: 11},
 		"state store down": {refusal: &client.Error{Code: "store.unavailable"}, calls: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			if got := countCalls(t, acquirer{detached: c.detached}, &pb.Transfer{Retries: c.retries}, c.refusal); got != c.calls {
+			if got := countCalls(t, ensurer{options: &pb.EnsureOptions{Detached: c.detached}}, &pb.Transfer{Retries: c.retries}, c.refusal); got != c.calls {
 				t.Errorf("%s: got %d calls, want %d", name, got, c.calls)
 			}
 		})
@@ -54,7 +55,7 @@ func TestListSharesRetriesAtUnavailableBucket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		down := &client.Error{Code: "store.unavailable", Field: "transfer.source.url"}
 		missing := &client.Error{Code: "source.not_found"}
-		q := acquirer{outage: new(sharedOutage)}
+		q := ensurer{outage: new(sharedOutage)}
 		for i, file := range []struct {
 			refusal *client.Error
 			calls   int

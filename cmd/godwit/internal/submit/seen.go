@@ -44,19 +44,13 @@ func (r *Runner) markListSeen(ctx context.Context, s *session.Session, all []*ou
 	MarkSeen(ctx, r.App, s, ended...)
 }
 
-// supersede dismisses a failed download that was replaced by a new one to the same destination.
-func (q *acquirer) supersede(ctx context.Context, last *pb.Transfer) {
-	if last.GetStatus() == pb.Transfer_FAILED && last.GetAttention() != nil {
-		_ = acknowledge(ctx, q.session, []string{last.GetId()}) // on error, both may stay flagged
-	}
-}
-
 // maxWarnings limits the number of transfers that DismissWarnings examines.
 const maxWarnings = 1000
 
-// DismissWarnings acknowledges obsolete warnings for the destination URLs that a command wrote to. On error,
-// the warnings are left in place. See TestAttentionOfDownloads.
-func DismissWarnings(ctx context.Context, s *session.Session, isWritten func(destination string) bool) {
+// DismissWarnings acknowledges obsolete warnings for the destination URLs that a command wrote to, once the transfers in
+// ended have finished. On error, the warnings are left in place. See TestAttentionOfDownloads.
+func DismissWarnings(ctx context.Context, s *session.Session, ended []*pb.Transfer, isWritten func(destination string) bool) {
+	awaitListed(ctx, s, ended)
 	req := &pb.ListTransfersRequest{
 		NeedsAttention: true,
 		Statuses:       []pb.Transfer_Status{pb.Transfer_COMPLETED},
@@ -77,11 +71,16 @@ func DismissWarnings(ctx context.Context, s *session.Session, isWritten func(des
 	_ = acknowledge(ctx, s, settled)
 }
 
-// dismissWarningsAfter calls [DismissWarnings] for the destination of a transfer that just finished.
-func dismissWarningsAfter(ctx context.Context, s *session.Session, ended *pb.Transfer) {
-	// On a busy node, listings may lag behind the completion event. Fetching the transfer blocks until they have caught up.
-	_, _ = s.Get(ctx, ended.GetId()) // on error, listings are most likely up to date anyway
-	DismissWarnings(ctx, s, func(destination string) bool { return destination == ended.GetDestination().GetUrl() })
+// awaitListed returns once listings show that the transfers finished. On a busy node, they lag behind the events of a
+// watch, and fetching a transfer blocks until they have caught up with it. Of several transfers, only those that
+// completed with a warning are worth a call.
+func awaitListed(ctx context.Context, s *session.Session, ended []*pb.Transfer) {
+	for _, t := range ended {
+		hasWarning := t.GetStatus() == pb.Transfer_COMPLETED && t.GetAttention() != nil
+		if hasWarning || len(ended) == 1 {
+			_, _ = s.Get(ctx, t.GetId()) // on error, listings are most likely up to date anyway
+		}
+	}
 }
 
 // isWarningObsolete reports whether a download's warning can be dismissed automatically.

@@ -65,11 +65,12 @@ func (p *pipeWriter) verify(t *pb.Transfer) error {
 func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
 	// A killed command may have left its file. Use that only if it is up to date, and otherwise replace it.
 	want.IfExists = pb.ExistsPolicy_OVERWRITE
-	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID, inScript: !cli.IsTerminal(r.App.Stderr)}
-	found, err := q.acquire(ctx, want)
+	q := r.newEnsurer(s, r.note)
+	ensured, err := q.ensure(ctx, want)
 	if err != nil {
 		return r.explain(want, err)
 	}
+	found := ensured.GetTransfer()
 	// Watch the transfer while reading it, so that it is resumed if the process running it exits.
 	var last *pb.Transfer
 	var followErr error
@@ -78,7 +79,7 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	defer stop()
 	follower.Go(func() {
 		d := progress.NewDisplay(r.App, progress.Verbosity{Quiet: r.Quiet.Quiet, NoProgress: true}, 1)
-		last, followErr = followOne(followCtx, s, found, d, true, q.newWaitLimit(want, found.transfer))
+		last, followErr = followOne(followCtx, s, found, d, true, q.newWaitLimit(want, found))
 		if errors.Is(followErr, errGaveUp) {
 			stop()
 		}
@@ -88,7 +89,7 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	signal.Notify(broken, syscall.SIGPIPE)
 	defer signal.Stop(broken)
 	out := &pipeWriter{w: r.App.Stdout}
-	if err := s.Cat(followCtx, out, found.transfer.GetId(), 0); err != nil {
+	if err := s.Cat(followCtx, out, found.GetId(), 0); err != nil {
 		stop()
 		follower.Wait()
 		gaveUp := errors.Is(followErr, errGaveUp)
@@ -115,8 +116,8 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 		case gaveUp:
 			return r.giveUp(s, last, followErr)
 		case cli.StoppedWaiting(err) || ctx.Err() != nil:
-			s.PauseAll(found.transfer.GetId())
-			r.printNextSteps(s, found.transfer, context.Cause(ctx))
+			s.PauseAll(found.GetId())
+			r.printNextSteps(s, found, context.Cause(ctx))
 		case client.ErrorOf(last) != nil:
 			MarkSeen(ctx, r.App, s, last)
 			return r.explain(last, client.ErrorOf(last))

@@ -1,5 +1,5 @@
-// Package submit creates transfers and waits for them to finish. Commands are idempotent: running one again
-// resumes its unfinished transfer, or does nothing if the transfer is complete.
+// Package submit sends transfers to a node and waits for them to finish. Running a command again resumes its unfinished
+// transfer, or does nothing if the destination is current.
 package submit
 
 import (
@@ -39,8 +39,6 @@ type Runner struct {
 	PipedList bool
 	// OnlyNewer keeps an existing file if it is up to date, even if there is no record of downloading it.
 	OnlyNewer bool
-	// CheckRemote enables checking the server for changes before reusing a completed download.
-	CheckRemote bool
 	// ContinueFile resumes a download from a partial file left by another program.
 	ContinueFile bool
 	// NoStart creates transfers without starting them.
@@ -49,9 +47,6 @@ type Runner struct {
 	InOrder bool
 	// ReportFile and FailedFile are the paths given by --report and --save-failed, if any.
 	ReportFile, FailedFile string
-	// LaterID, if set, is used to find an earlier download of the same URL that was queued before its file name was
-	// known. It is the ID that such a download would have.
-	LaterID string
 	// Revise, if non-nil, is called after all transfers in a list have finished, for each one that failed with
 	// status 400, 401 or 403. If it modifies the request and returns true, the transfer is retried once.
 	Revise func(want *pb.Transfer) bool
@@ -90,21 +85,9 @@ func (r *Runner) RunWithTimeout(ctx context.Context, work func(context.Context) 
 
 // RunOne runs a single transfer to completion.
 func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transfer) error {
-	q := acquirer{
-		session:      s,
-		note:         r.note,
-		start:        !r.NoStart,
-		detached:     r.Detached(),
-		quickCheck:   r.newQuickCheck(),
-		derivedID:    !r.CustomID,
-		onlyNewer:    r.OnlyNewer,
-		checkRemote:  r.CheckRemote,
-		continueFile: r.ContinueFile,
-		laterID:      r.LaterID,
-		inScript:     !cli.IsTerminal(r.App.Stderr),
-	}
+	q := r.newEnsurer(s, r.note)
 	started := time.Now()
-	found, err := q.acquire(ctx, want)
+	found, err := q.ensure(ctx, want)
 	if err != nil {
 		// Delete the spooled input of a rejected upload. It belongs to no transfer, so the user would have no way to
 		// delete it.
@@ -115,25 +98,21 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		r.printNextSteps(s, want, err)
 		return r.explain(want, err)
 	}
-	if secret := found.transfer.GetResolver().GetSecret(); secret != "" {
+	t := found.GetTransfer()
+	if secret := t.GetResolver().GetSecret(); secret != "" {
 		fmt.Fprintf(r.App.Stderr, "Resolver secret (shown only once): %s\n", secret)
 	}
 	r.describeWebhook(want, found)
-	s.Keep(found.transfer.GetId(), found.transfer.GetStatus(), want)
-	if found.done {
-		r.acknowledgeMoves(ctx, s, found.transfer)
-		return r.alreadyDone(s, found, want)
-	}
-	if found.leftRunning && r.Detached() {
-		s.KeepNotAsked(found.transfer.GetId())
-		r.noteNotAsked(progress.Name(found.transfer), stillRunning)
-		return r.printID(WithNotAsked(found.transfer))
+	s.Keep(t.GetId(), t.GetStatus(), want)
+	if isCurrent(found) {
+		r.acknowledgeMoves(ctx, s, t)
+		return r.alreadyDone(found, want)
 	}
 	if r.Detached() || r.NoStart {
-		return r.printID(found.transfer)
+		return r.printID(t)
 	}
 	d := progress.NewDisplay(r.App, r.Quiet, 1)
-	last, err := followOne(ctx, s, found, d, want.GetRetryFor().AsDuration() > 0, q.newWaitLimit(want, found.transfer))
+	last, err := followOne(ctx, s, t, d, want.GetRetryFor().AsDuration() > 0, q.newWaitLimit(want, t))
 	d.Close()
 	if err != nil && r.Streaming {
 		s.Abandon(ctx, last.GetId())
@@ -150,16 +129,10 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		r.printNextSteps(s, last, err)
 		return err
 	}
-	if err := verifyKept(ctx, s, last, want); err != nil {
-		return err
-	}
 	r.acknowledgeMoves(ctx, s, last)
-	dismissWarningsAfter(ctx, s, last)
+	DismissWarnings(ctx, s, []*pb.Transfer{last}, func(destination string) bool { return destination == last.GetDestination().GetUrl() })
 	MarkSeen(ctx, r.App, s, last)
-	if last.GetSkipped() && !keptWhatExisted(last) && declaresChecksum(want) { // the node verified a file from an expired download
-		return r.alreadyDone(s, acquired{transfer: last}, want)
-	}
-	return r.finish(found.transfer, last, time.Since(started))
+	return r.finish(t, last, time.Since(started))
 }
 
 // DisableDetachIf turns off --detach for a command that starts no local jobs, such as a dry run.
@@ -180,22 +153,14 @@ func (r *Runner) note(line string) {
 	}
 }
 
-func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transfer) error {
-	t := found.transfer
-	why := "already complete" + r.notAsked(want)
-	if found.unchanged {
-		why = "unchanged on the server"
+func (r *Runner) alreadyDone(found *pb.EnsureTransferResponse, want *pb.Transfer) error {
+	t := found.GetTransfer()
+	why := "already complete"
+	if found.GetSourceUnchanged() && !want.GetKeepIdentical() { // cp and put may have no server as their source
+		why = progress.Unchanged
 	}
 	printed := asSkipped(t)
-	notAsked := !found.unchanged && r.skipsServer(want)
-	if notAsked {
-		printed = WithNotAsked(printed)
-		s.KeepNotAsked(t.GetId())
-	}
 	if r.Detached() || r.NoStart {
-		if notAsked {
-			r.noteNotAsked(progress.Name(t), why)
-		}
 		return r.printID(printed)
 	}
 	// The partial file may have been deleted since the download completed.
@@ -273,11 +238,7 @@ func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
 	r.printWarnings(progress.Name(t), t)
 	return r.App.Print(t, func(w io.Writer) {
 		if !r.Quiet.Quiet || r.Verbose {
-			line := progress.Summary(first, t, elapsed)
-			if t.GetSkipped() && !keptWhatExisted(t) { // the node found a file from an expired download
-				line += r.notAsked(t)
-			}
-			fmt.Fprintln(w, line)
+			fmt.Fprintln(w, progress.Summary(first, t, elapsed))
 			r.printAnswerHint(w, t)
 		}
 	})

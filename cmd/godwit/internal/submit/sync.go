@@ -241,7 +241,7 @@ type syncFollower struct {
 func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	f.warnOfOtherDisk(ctx, m)
 	if f.Detached() {
-		f.session.KeepSync(m, background.RunKind{Partial: f.listsFiles || f.onlyFailed, Strict: f.strict})
+		f.session.KeepSync(m, background.RunKind{Partial: f.listsFiles || f.onlyFailed})
 		return f.App.Print(m, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(m.GetName())) })
 	}
 	last, earlier, err := f.follow(ctx, m)

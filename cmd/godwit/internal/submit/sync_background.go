@@ -36,7 +36,7 @@ func (r *Runner) checkSourceExists(ctx context.Context, s *session.Session, want
 func KeepSyncGoing(
 	ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, inherited bool, waiting func(Result),
 ) (*pb.Sync, error) {
-	f := syncFollower{Runner: r, session: s, executes: true, stopOnPause: true, strict: run.Strict, onRetrying: waiting}
+	f := syncFollower{Runner: r, session: s, executes: true, stopOnPause: true, onRetrying: waiting}
 	var result *pb.Sync
 	m, err := CurrentRun(ctx, s, run.Name, run.Run)
 	for err == nil {
@@ -59,7 +59,6 @@ func KeepSyncGoing(
 		// TestWorkerReportsItsOwnRun.
 		dropped := result.GetReason() == syncs.ReasonDropped
 		if result == nil || (!last.GetPartial() && !isUpToDate(result) && !dropped) {
-			f.requireListed(last)
 			result = last
 		}
 		// A resumed sync automatically starts one more run to pick up recent changes, so look for a newer run.

@@ -66,14 +66,3 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	}
 	return e
 }
-
-// requireListed marks the run as incomplete if a required path is missing. The server does this itself, except for syncs created
-// by version 0.6.0.
-func (f syncFollower) requireListed(m *pb.Sync) {
-	mayBeIdle := (m.GetRemoveSource() || m.GetOutbox()) && m.GetRun() > 1
-	lacked := f.missingPaths(m)
-	if f.strict && lacked > 0 && !mayBeIdle && m.GetStatus() == pb.Sync_COMPLETED {
-		m.Status = pb.Sync_INCOMPLETE
-		m.Reason = syncs.SomeListedMissing(int64(lacked))
-	}
-}

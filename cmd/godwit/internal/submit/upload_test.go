@@ -1,15 +1,10 @@
 package submit
 
 import (
-	"net/http/httptest"
 	"strings"
 	"testing"
 
-	"godwit/client"
-	"godwit/cmd/godwit/internal/apitest"
 	"godwit/cmd/godwit/internal/cli"
-	"godwit/cmd/godwit/internal/session"
-	"godwit/node/api/rpctest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -50,41 +45,5 @@ func TestPrintAnswerHint(t *testing.T) {
 	if b.String() != "To view the response (70.0 KiB): godwit transfer cat x\n" {
 		t.Errorf("printAnswerHint printed %q, want %q",
 			b.String(), "To view the response (70.0 KiB): godwit transfer cat x\n")
-	}
-}
-
-// TestAcquireUploads checks that a new upload gets the ID after the latest upload of the same file, regardless
-// of how many uploads exist.
-func TestAcquireUploads(t *testing.T) {
-	over := func(id string) *pb.Transfer { return &pb.Transfer{Id: id, Status: pb.Transfer_CANCELED} }
-	for name, c := range map[string]struct {
-		existing []*pb.Transfer
-		want     string
-	}{
-		"none":          {nil, "t"},
-		"one":           {[]*pb.Transfer{over("t")}, "t-2"},
-		"many":          {[]*pb.Transfer{over("t"), over("t-1500")}, "t-1501"},
-		"first deleted": {[]*pb.Transfer{{Id: "t-2", Status: pb.Transfer_PAUSED}}, "t-2"},
-		"one that runs": {[]*pb.Transfer{over("t"), {Id: "t-1500", Status: pb.Transfer_RUNNING}}, "t-1500"},
-	} {
-		s := &apitest.Transfers{ByID: map[string]*pb.Transfer{}}
-		for _, old := range c.existing {
-			s.ByID[old.GetId()] = old
-		}
-		handler := rpctest.Handler(s)
-		server := httptest.NewServer(handler)
-		defer server.Close()
-		cl, err := client.New(client.Config{Servers: []string{server.URL}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		q := acquirer{session: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: true}
-		newest, err := listUploads(t.Context(), q.session, 2)
-		if last, _ := q.lastInSeries(t.Context(), "t"); err != nil || newest["t"] != last {
-			t.Errorf("%s: the newest are %v, %v", name, newest, err)
-		}
-		if found, err := q.acquire(t.Context(), &pb.Transfer{Id: "t", Direction: pb.Transfer_UPLOAD}); err != nil || found.transfer.GetId() != c.want {
-			t.Errorf("%s: transfer %q, %v", name, found.transfer.GetId(), err)
-		}
 	}
 }

@@ -34,7 +34,7 @@ type waitLimit struct {
 // newWaitLimit decides whether the command should give up on transfer t after too many failed attempts during an
 // outage. It returns nil if the command should keep waiting. A limit applies to every kind of outage only if a script
 // lowered --retries: a higher value means that the user wants to wait, and a user at a terminal can fix the problem.
-func (q *acquirer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
+func (q *ensurer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
 	limit := &waitLimit{retries: request.DefaultRetries, outages: t.GetOutages(), position: progress.Position(t)}
 	if want.Retries != nil {
 		limit.retries = want.GetRetries()

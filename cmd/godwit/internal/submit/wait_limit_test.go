@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -35,7 +36,7 @@ func TestWaitLimitOfFileAppliesOnlyToScriptsThatLowerRetries(t *testing.T) {
 		"--retry-for 1h":  {want: &pb.Transfer{Retries: new(int32(2)), RetryFor: hour}},
 		"with a terminal": {want: &pb.Transfer{Retries: new(int32(2))}, terminal: true},
 	} {
-		q := acquirer{inScript: !c.terminal}
+		q := ensurer{inScript: !c.terminal}
 		err := q.newWaitLimit(c.want, &pb.Transfer{}).check(waiting(500, 0))
 		if errors.Is(err, errGaveUp) != c.ends {
 			t.Errorf("%s: got %v, want the wait to end: %t", name, err, c.ends)
@@ -62,11 +63,11 @@ func TestWaitLimitCountsFailuresWithoutProgress(t *testing.T) {
 		"completed":                 {[]*pb.Transfer{{}, completed}, false},
 		"server sends no count":     {[]*pb.Transfer{{}, waiting(0, 0), waiting(0, 0), waiting(0, 0)}, false},
 	} {
-		q := acquirer{inScript: true}
+		q := ensurer{inScript: true}
 		limit := q.newWaitLimit(&pb.Transfer{Retries: new(int32(2))}, c.states[0])
 		for i, state := range c.states[1:] {
 			want := c.ends && i == len(c.states)-2
-			if err := limit.check(state); (codeOf(err) == "store.full") != want {
+			if err := limit.check(state); (err != nil && cli.Describe(err).GetCode() == "store.full") != want {
 				t.Errorf("%s, update %d: got %v, want the wait to end: %t", name, i+1, err, want)
 			}
 		}
@@ -101,7 +102,7 @@ func TestWaitLimitEndsInputForBucketThatIsDownFromStart(t *testing.T) {
 		"file":             {file: true, states: []*pb.Transfer{failed(down, 500, 0)}},
 	} {
 		want := &pb.Transfer{Retries: c.retries, Upload: &pb.Upload{Spooled: !c.file}}
-		limit := new(acquirer).newWaitLimit(want, &pb.Transfer{RetryFor: durationpb.New(c.retryFor)})
+		limit := new(ensurer).newWaitLimit(want, &pb.Transfer{RetryFor: durationpb.New(c.retryFor)})
 		var err error
 		for _, state := range c.states {
 			err = limit.check(state)

@@ -12,11 +12,11 @@ import (
 )
 
 // describeWebhook prints the webhook's generated secret, or a warning if --webhook has no effect.
-func (r *Runner) describeWebhook(want *pb.Transfer, found acquired) {
-	hook := found.transfer.GetWebhook()
+func (r *Runner) describeWebhook(want *pb.Transfer, found *pb.EnsureTransferResponse) {
+	hook := found.GetTransfer().GetWebhook()
 	switch {
 	case want.GetWebhook() == nil:
-	case found.done:
+	case isCurrent(found):
 		r.App.Warn("ignoring --webhook: transfer is already complete")
 	case hook == nil:
 		r.App.Warn("ignoring --webhook: transfer was already started without a webhook")

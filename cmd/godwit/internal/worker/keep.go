@@ -249,7 +249,7 @@ func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 	if failure != "" {
 		text += "; " + failure
 	}
-	submit.DismissWarnings(ctx, k.session, r.mayHaveWritten)
+	submit.DismissWarnings(ctx, k.session, r.transfers, r.mayHaveWritten)
 	k.tell(ctx, t, text)
 	if failure != "" {
 		return k.Park(t, background.Failed, failure)
@@ -261,11 +261,6 @@ func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 func (k *worker) runThen(ctx context.Context, t *background.Ticket, r *result) (failure string, err error) {
 	if t.Then == "" {
 		return "", nil
-	}
-	for i, last := range r.transfers {
-		if t.NotAsked[last.GetId()] {
-			r.transfers[i] = submit.WithNotAsked(last)
-		}
 	}
 	event, err := r.event(t.ID, time.Now())
 	if err != nil {
