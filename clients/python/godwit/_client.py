@@ -2,18 +2,20 @@
 
 import contextlib
 import logging
+import math
 import os
 import pathlib
 import ssl
 import sys
+import time
 import uuid
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 from . import _environment
 from ._content import Content, Readable, open_content
-from ._errors import Error, Object, describe, failure, from_api, redact
-from ._fetch import Fetch, fetch_request
+from ._errors import Error, Failed, Object, describe, failure, from_api, redact
+from ._fetch import ensure, fetch_request, local_path, seconds_until, was_replaced
 from ._node import Node, parse
 from ._options import ID, FetchOptions, Headers, Options, Place, to_endpoint, to_fields
 from ._progress import FINISHED, Progress, Reporter
@@ -73,8 +75,24 @@ class Client:
         Any other file at path is replaced. If path is a folder or ends in a slash, the service names the file.
         With a checksum such as "sha256:HEX", a matching file is kept without contacting the source.
         The service must see the folder under the same path as this program. For progress and timeout, see wait.
+        However short the timeout, the service gets ten seconds to start the download.
         """
-        return Fetch(self, fetch_request(url, path, checksum, dict(options)), progress, timeout).run()
+        request = fetch_request(url, path, checksum, dict(options))
+        deadline = math.inf if timeout is None else time.monotonic() + timeout
+        while True:
+            try:
+                with _prefixed_errors(f"cannot fetch {redact(url)}"):
+                    ensured = ensure(self._service, request, deadline)
+            except Error as error:
+                if error.reason != "other_options":
+                    raise
+                # A running transfer of this URL cannot take our options or signature, but may deliver the file.
+                with contextlib.suppress(Failed):
+                    self.wait(error.transfer, timeout=seconds_until(deadline), progress=progress)
+                continue
+            result = self.wait(ensured["transfer"]["id"], timeout=seconds_until(deadline), progress=progress)
+            if ensured["outcome"] == "CURRENT" or not was_replaced(self, result, request):
+                return local_path(self, result)
 
     def ls(self, url: Place, *, recursive: bool = False, headers: Headers | None = None) -> list[Object]:
         """Return the entries of a folder, or the entry of a file. Raise Error if the listing is incomplete."""
@@ -101,15 +119,12 @@ class Client:
 
         In a destination that ends in a slash, the service names the file.
         If the transfer with this id has failed, retry_failed runs it again. If it has completed, the source is not
-        checked for changes: the result then has "sourceNotAsked", which is also logged as a warning.
+        checked for changes.
         """
         transfer = {"source": to_endpoint(source), "destination": to_endpoint(destination), **to_fields(options)}
         # With an id, a request whose response was lost cannot create a second transfer.
         transfer["id"] = id or uuid.uuid4()
-        created = self._create({"transfer": transfer, "start": start, "replace": replace}, retry_failed)
-        if created.get("sourceNotAsked"):
-            _log.warning("godwit: %s is already complete; the source was not asked for changes", describe(created))
-        return created
+        return self._create({"transfer": transfer, "start": start, "replace": replace}, retry_failed)
 
     def upload(
         self,

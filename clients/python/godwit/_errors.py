@@ -10,8 +10,11 @@ Object = dict[str, Any]
 class Error(Exception):
     """An error with one of godwit's stable codes.
 
-    reason is a stable word that refines the code, and field is the invalid part of the request. Both may be empty.
+    reason is a stable word that refines the code, and field is the invalid part of the request. transfer is the ID of
+    an unfinished transfer that stands in the way of the request. All three may be empty.
     """
+
+    transfer = ""
 
     def __init__(self, code: str, message: str, field: str = "", retryable: bool = False, reason: str = "") -> None:
         super().__init__(code, message)
@@ -71,4 +74,6 @@ def redact(url: str) -> str:
 def from_api(error: Object) -> Error:
     """Convert an Error object of the API."""
     details = {name: error[name] for name in ("field", "retryable", "reason") if name in error}
-    return Error(error["code"], error.get("message", ""), **details)
+    converted = Error(error["code"], error.get("message", ""), **details)
+    converted.transfer = error.get("transfer", "")
+    return converted

@@ -6,6 +6,8 @@ import dataclasses
 import datetime
 import http.client
 import json
+import math
+import socket
 import ssl
 import struct
 import urllib.parse
@@ -33,11 +35,11 @@ class Node:
     ssl_context: ssl.SSLContext | None
     timeout: float
 
-    def post(self, method: str, request: Object) -> Object:
-        """Call a method without a stream."""
+    def post(self, method: str, request: Object, delay: float = 0) -> Object:
+        """Call a method without a stream. Its response may take delay seconds longer than the timeout."""
         headers = {"Content-Type": "application/json"}
         body = _encode(request)
-        delay = len(body) // _MIN_SPOOL_RATE  # a large request may wait on the node for other large requests
+        delay += len(body) // _MIN_SPOOL_RATE  # a large request may wait on the node for other large requests
         with self._request("POST", f"/godwit.v1.{method}", body, headers, delay) as response:
             return parse(response.read())
 
@@ -84,7 +86,9 @@ class Node:
             # A node that refuses a request stops reading it, and the response has the reason.
             with contextlib.suppress(BrokenPipeError, ConnectionResetError):
                 connection.request(verb, self.url.path + path, body, {**self.headers, **headers})
-            connection.sock.settimeout(self.timeout + delay)
+            if delay == math.inf:  # only the system can then notice that the node's machine is gone
+                connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+            connection.sock.settimeout(None if delay == math.inf else self.timeout + delay)
             with connection.getresponse() as response:
                 _check_status(response)
                 yield response

@@ -60,6 +60,7 @@ class Options(FetchOptions, total=False):
     if_exists: Literal["FAIL", "OVERWRITE", "SKIP"]
     keep_identical: bool
     list_id: str
+    list_run: str
     method: str
     name_later: bool
     notifications: Sequence[Object]

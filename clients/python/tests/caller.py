@@ -1,7 +1,6 @@
 """Submits 50 downloads and an upload as one group, and waits. With the mode "stall" it stops during the upload."""
 
 import io
-import logging
 import signal
 import sys
 
@@ -40,5 +39,4 @@ def main(mode, servers, token, web, folder):
 
 
 if __name__ == "__main__":
-    logging.getLogger("godwit").setLevel(logging.ERROR)  # a second run warns about each completed download
     main(*sys.argv[1:])

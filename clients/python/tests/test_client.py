@@ -3,7 +3,9 @@
 import contextlib
 import datetime
 import gzip
+import http.client
 import io
+import json
 import mmap
 import os
 import pathlib
@@ -25,6 +27,7 @@ import caller
 from servers import SECRET, TIMEOUT, Cluster, Nginx, Relay, Web, until
 
 import godwit
+from godwit._node import Node
 
 MANUAL = pathlib.Path(__file__).parents[3] / "docs/python.md"
 
@@ -329,13 +332,11 @@ class Cases:
         self.raises("id.conflict", self.client.upload, b"two", self.web.url + "/a", id="repeated")
         self.assertEqual(self.web.uploads, {"/a": [b"one"]})
 
-    def test_repeated_download_says_that_the_source_was_not_asked(self):
+    def test_repeated_download(self):
         arguments = self.web.url + "/a", self.url + "/a"
-        with self.assertNoLogs("godwit"):
+        for _ in range(2):
             self.wait(self.client.download(*arguments, id="stale"))
-        with self.assertLogs("godwit", "WARNING") as logs:
-            self.assertTrue(self.client.download(*arguments, id="stale")["sourceNotAsked"])
-        self.assertIn("not asked", logs.output[0])
+        self.assertEqual(len(self.web.downloads["/a"]), 1)
         (self.folder / "a").write_text("/b")
         self.raises("id.conflict", self.client.download, *arguments, id="stale")
 
@@ -349,6 +350,48 @@ class Cases:
         transfer = self.connect(self.relay(consume_and_lose_response).url).download(*arguments, id="taken")
         self.assertEqual(transfer["status"], "COMPLETED")
         self.raises("id.conflict", self.client.download, *arguments, id="taken")
+
+    def test_fetch_after_a_lost_response(self):
+        def finish_and_lose_response(body):
+            self.wait(json.loads(body)["transfer"])
+
+        relay = self.relay(None, finish_and_lose_response)
+        path = self.connect(relay.url).fetch(self.web.url + "/a", self.folder / "a", timeout=TIMEOUT)
+        self.assertEqual(path.read_text(), "/a")
+        self.assertEqual(len(self.web.downloads["/a"]), 1, "without a validator, a new request downloads again")
+
+    def test_fetch_waits_for_a_long_check_until_its_timeout(self):
+        arguments = self.web.url + "/a", self.folder / "a"
+        limits = []
+        getresponse = http.client.HTTPConnection.getresponse
+
+        def record_limit(connection):
+            limits.append(connection.sock.gettimeout())
+            return getresponse(connection)
+
+        with mock.patch("http.client.HTTPConnection.getresponse", record_limit):
+            self.connect(self.servers(), socket_timeout=30).fetch(*arguments)
+        self.assertEqual(set(limits), {30, None})
+
+        relay = self.relay(None, lambda body: self.web.release.wait() and None)
+        with mock.patch("godwit._fetch._MIN_CALL_TIMEOUT", 0.01):
+            error = self.raises("wait.timeout", self.connect(relay.url).fetch, *arguments, timeout=0)
+        self.assertIsInstance(error, godwit.Timeout)
+
+    def test_fetch_skips_a_silent_node(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            client = self.connect([url_of(silent), *self.servers()], socket_timeout=1)
+            self.assertEqual(client.fetch(self.web.url + "/a", self.folder / "a").read_text(), "/a")
+
+    def test_fetch_from_an_outdated_service(self):
+        post = Node.post
+
+        def post_to_unknown_method(node, method, *args, **kwargs):
+            return post(node, method.replace("EnsureTransfer", "Unknown"), *args, **kwargs)
+
+        with mock.patch.object(Node, "post", post_to_unknown_method):
+            error = self.raises("node.outdated", self.client.fetch, self.web.url + "/a", self.folder / "a")
+        self.assertIn("upgrade the service", error.message)
 
     def test_upload_of_a_file_that_was_not_rewound(self):
         file = io.BytesIO()

@@ -102,7 +102,7 @@ class WithTLS(unittest.TestCase):
         self.assertIn(f"{self.url} to {self.path.as_uri()}", str(caught.exception))
         self.site.content = NEW
         self.assertEqual(self.fetch(checksum=sha256(NEW)).read_bytes(), NEW)
-        self.assertEqual(list(self.client.transfers(search=self.folder.name, unacknowledged=True)), [])
+        self.assertEqual(list(self.client.transfers(search=self.folder.name, needs_attention=True)), [])
 
     def test_intact_file_needs_no_new_transfer(self):
         self.path.write_bytes(OLD)
@@ -192,8 +192,9 @@ class WithTLS(unittest.TestCase):
 
     def test_running_transfer_of_another_url(self):
         self.abandon()
-        with self.raises("dest.busy"):
-            self.fetch(self.site.url + "/other.csv")
+        for number in range(10):  # the URL determines which node would run the transfer
+            with self.raises("dest.busy"):
+                self.fetch(f"{self.site.url}/{number}.csv", timeout=0)
 
     def test_paused_transfer_gets_renewed_token(self):
         self.pause(self.abandon(headers={"Authorization": "one"}))
@@ -240,12 +241,22 @@ class WithTLS(unittest.TestCase):
         self.assertTrue(self.fetch(self.url + "?Expires=2&Signature=b", **options).read_bytes() == self.site.content)
         self.assertNotIn(0, self.site.offsets)
 
-    def test_corrected_url_replaces_stalled_transfer(self):
+    def stall(self, name):
         with self.raises("wait.timeout"):
-            self.fetch(f"http://{free_addresses(1)[0]}/a.csv", timeout=0)
-        until(lambda: self.transfers()[0].get("stalled"))
+            self.fetch(f"http://{free_addresses(1)[0]}/{name}", timeout=0)
+        until(lambda: self.transfers()[-1].get("stalled"))
+
+    def test_corrected_host_continues_stalled_transfer(self):
+        self.stall("a.csv")
         self.assertEqual(self.fetch().read_bytes(), OLD)
-        self.assertEqual([t["status"] for t in self.transfers()], ["CANCELED", "COMPLETED"])
+        self.assertEqual([t["status"] for t in self.transfers()], ["COMPLETED"])
+
+    def test_corrected_url_replaces_stalled_transfer(self):
+        for number in range(6):  # the URL determines which node runs the transfer
+            self.path = self.folder / f"{number}.csv"
+            self.stall("wrong.csv")
+            self.assertEqual(self.fetch().read_bytes(), OLD)
+            self.assertEqual([t["status"] for t in self.transfers()[-2:]], ["CANCELED", "COMPLETED"])
 
     def test_service_on_another_machine(self):
         local = self.folder / "local"
