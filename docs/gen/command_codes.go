@@ -12,7 +12,6 @@ var commandCodes = codeList{
 	{Code: "server.incompatible", Exit: 6, Advice: "The server is not godwit, or is too old and needs an upgrade."},
 	{Code: "server.not_ready", Exit: 1, Advice: "The server is starting, draining or stopping."},
 	{Code: "server.unreachable", Exit: 6, Advice: "No server responds, or its certificate is not trusted."},
-	{Code: "source.not_asked", Exit: 0, Advice: "Warning: `get` kept its earlier download without contacting the server. Run it with `--if-newer` once that download finishes."},
 	{Code: "state.copy_invalid", Exit: 9, Advice: "The file is not a complete backup; nothing was written."},
 	{Code: "state.damaged", Exit: 1, Advice: "`godwit state` found damaged records."},
 	{Code: "state.in_use", Exit: 5, Advice: "A node is using the state store."},
