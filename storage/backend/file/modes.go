@@ -96,10 +96,12 @@ func (c *publisher) exact() bool { return c.opts.ExactMode && c.opts.Metadata.Ha
 // the source's. For group and others, it is also no more permissive than that of the file being replaced, unless
 // permissions are preserved exactly.
 func (c *publisher) mode(replaced fs.FileInfo) fs.FileMode {
-	const owner = 0o700
+	const owner, executable = 0o700, 0o111
 	mode := newFileMode
 	if c.opts.Metadata.HasMode {
 		mode = fs.FileMode(c.opts.Metadata.Mode).Perm()
+	} else if replaced != nil && replaced.Mode().IsRegular() { // a program stays executable when it is updated
+		mode |= replaced.Mode().Perm() & executable
 	}
 	if replaced != nil && !c.exact() {
 		mode &= replaced.Mode().Perm() | owner

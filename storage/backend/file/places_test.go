@@ -259,7 +259,7 @@ func TestModesAreNotWidened(t *testing.T) {
 		{0, 0o600, 0o600, 0o600, 0o775},
 		{0o022, 0o640, 0o600, 0o640, 0o755},
 		{0o022, 0o444, 0o600, 0o644, 0o755},
-		{0o022, 0o777, 0o600, 0o644, 0o755},
+		{0o022, 0o777, 0o600, 0o755, 0o755},
 		{0o077, 0o666, 0o600, 0o600, 0o700},
 	} {
 		t.Run(fmt.Sprintf("umask %03o over %03o", c.umask, c.old), func(t *testing.T) {
