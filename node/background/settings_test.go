@@ -19,7 +19,7 @@ import (
 // notSettings are the fields that describe a process or are derived from other fields, so that work cannot lose them.
 var notSettings = []string{
 	"DataDir", "Version", "Logger", "Library", "Keeper", "HandsOverTo", "LeaveToBackgroundWorker", "Waiting",
-	"AWSError", "View", "local", "Login", "Cookies.Store",
+	"AWSError", "View", "local", "Login", "Cookies.Store", "BackgroundTransfers",
 }
 
 // unclassed returns the fields of a struct that neither have a class, nor consist of fields that have one.

@@ -170,6 +170,8 @@ var isolationSteps = []isolationStep{
 	{"LinkContent", names, `{"id":"t"}`, "/v1/transfers/t/content"},
 	{"InspectSource", creates, `{"transfer":{"source":{"url":"ROOT/t"}}}`, `"size"`},
 	{"FindResult", creates, `{"transfer":{` + download + `t"}}}`, `"id":"t"`},
+	{"EnsureTransfer", creates, `{"options":{"start":false},"transfer":{"id":"v",` + download + `v"}}}`, `"outcome":"JOINED"`},
+	{"EnsureTransfers", creates, `{"options":{"start":false},"transfers":[{` + download + `w"}}]}`, `"id":"w"`},
 	{"ListEntries", creates, `{"url":"ROOT/"}`, `"path":"t"`},
 	{"ComparePlaces", creates, `{"source":{"url":"ROOT/t"},"destination":{"url":"ROOT/t"}}`, `"equal":"1"`},
 	{"CompareNames", creates, `{"folder":{"url":"ROOT/"},"name":"a","other":"a"}`, `"same":true`},

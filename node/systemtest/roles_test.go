@@ -43,7 +43,7 @@ var routesOfRows = map[string]string{
 		GetGroup ListGroups GetCompletionGroup ListCompletionGroups GetTask ListTasks GetWarmSet ListWarmSets GetRemote ListRemotes`,
 	"pause, resume": `PauseTransfer ResumeTransfer CancelTransfer PauseSync ResumeSync CancelSync PauseGroup ResumeGroup CancelTask
 		CancelCompletionGroup BulkTransfers PAUSE RESUME CANCEL`,
-	"create, change": `CreateTransfer CreateTransfers UpdateTransfer StartTransfer RetryTransfer AcknowledgeTransfer DeleteTransfer SpoolSource FindResult
+	"create, change": `CreateTransfer CreateTransfers EnsureTransfer EnsureTransfers UpdateTransfer StartTransfer RetryTransfer AcknowledgeTransfer DeleteTransfer SpoolSource FindResult
 		START RETRY ACKNOWLEDGE DELETE CreateSync UpdateSync RunSync ApproveSync AcknowledgeSync DeleteSync CreateGroup UpdateGroup DeleteGroup MoveTransfer
 		CreateCompletionGroup AddTransfers EnableCompletionGroup RetryCompletionGroup DeleteCompletionGroup RedeliverTask UpdateTask DeleteTask
 		CreateWarmSet RunWarmSet DeleteWarmSet RemoveEntries PutContent NameSync CompareNames`,

@@ -150,9 +150,9 @@ func TestChmodOfSource(t *testing.T) {
 		_, err := s.Pause(s.Context(), "a")
 		s.must(err)
 		s.chmod()
-		found, err := s.CompareResult(s.Context(), &pb.FindResultRequest{Transfer: want})
-		if err != nil || found.GetSourceChanged() {
-			s.Errorf("a repeated request finds %v, %v; want an unchanged source", found, err)
+		found, err := s.Ensure(s.Context(), want, &pb.EnsureOptions{Start: new(false)})
+		if err != nil || found.GetOutcome() != pb.EnsureTransferResponse_JOINED {
+			s.Errorf("a repeated request finds %v, %v; want it to join the transfer", found, err)
 		}
 		_, err = s.Resume(s.Context(), "a")
 		s.must(err)

@@ -12,7 +12,7 @@ func decideFile(r Request, f Facts) Decision {
 		return do(ExamineFile)
 	case file.Origin == NoFile:
 		return do(Create)
-	case file.Origin == Own && file.Suspect:
+	case file.Origin == Own && file.Suspect && !r.HasEffects:
 		return replace(r)
 	case r.HasChecksum:
 		return decideByChecksum(r, f)
@@ -120,14 +120,14 @@ func decideByVersion(r Request, f Facts) Decision {
 		return do(CompareResult)
 	case f.Result == Same:
 		return do(Keep)
-	// A list of links that expire or work only once must be able to resume.
-	case updates && file.OfThisRun && f.Result != Changed:
-		return do(Keep)
 	// The transfer asks again, so that it waits for the source as a first download would.
 	case f.Result == Unavailable && (updates || r.IfExists == Overwrite):
 		d := replace(r)
 		d.Recheck = true
 		return d
+	// A list of links that expire or work only once must be able to resume.
+	case updates && file.OfThisRun && f.Result != Changed:
+		return do(Keep)
 	case updates, r.IfExists == Overwrite:
 	case f.Result == Refused, f.Result == Unavailable:
 		return refuse(SourceFailed)
@@ -138,10 +138,10 @@ func decideByVersion(r Request, f Facts) Decision {
 // mayBeCurrent reports whether asking the source could show that a file is current.
 func mayBeCurrent(r Request, file *File) bool {
 	switch {
-	case r.IfNewer:
-		return !r.Named || file.Origin != Foreign
 	case r.HasEffects:
 		return false
+	case r.IfNewer:
+		return !r.Named || file.Origin != Foreign
 	case r.IfExists == Overwrite:
 		return file.Recorded
 	}

@@ -7,8 +7,8 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// Stored records have no separate fields for an error's reason and hint, and released versions of godwit parse both
-// from the error text. This file formats that text and is the only place that parses it.
+// Stored records have no separate fields for an error's reason and hint, so both are part of the error text. This file
+// formats that text and is the only place that parses it.
 
 const (
 	// adviceMark separates an error's description from its hint.

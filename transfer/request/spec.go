@@ -319,7 +319,7 @@ func (s *Spec) Replaces() bool {
 // Refreshes reports whether a download may replace one version of its destination, which an earlier download wrote, and
 // no other file.
 func (s *Spec) Refreshes() bool {
-	return s.IfExists == IfExistsFail && s.ReplaceETag != "" && s.ReplaceETag != NoObject
+	return s.IfExists == IfExistsFail && s.ReplaceETag != ""
 }
 
 // KeepsByChecksum reports whether a download accepts an existing file that has the declared checksums.

@@ -58,9 +58,6 @@ func Inflate(head []byte) []byte {
 	return inflated[:size]
 }
 
-// IsDocument reports whether content starts like a whole HTML document.
-func IsDocument(head []byte) bool { return isHTML(head, false) }
-
 // isHTML reports whether content starts like HTML. labeled is true if the content is declared to be HTML.
 func isHTML(head []byte, labeled bool) bool {
 	labeled = labeled && !isBinary(head)

@@ -3,6 +3,7 @@
 package systemtest
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -42,7 +43,9 @@ func (s *versionServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, "/")
 	s.mu.Lock()
 	s.requests[r.Method+" "+name]++
-	content, status, before := s.content[name], s.status[name], s.before
+	content := s.content[name]
+	status := s.status[name]
+	before := s.before
 	s.mu.Unlock()
 	if before != nil && r.Method == http.MethodGet {
 		before()
@@ -107,7 +110,13 @@ func TestRepeatedGetAsksTheSource(t *testing.T) {
 		s.change(func() { s.content["a"] = "two" })
 		get(5, "one", "--if-exists", "fail")
 		get(0, "one", "--if-exists", "skip")
+		if err := os.Chmod(file, 0o700); err != nil {
+			t.Fatal(err)
+		}
 		get(0, "two")
+		if info, err := os.Stat(file); err != nil || info.Mode() != 0o700 {
+			t.Errorf("the updated file is %v (%v), want it to stay executable and private", info, err)
+		}
 
 		for _, status := range []int{http.StatusNotFound, http.StatusServiceUnavailable} {
 			s.change(func() { s.status["a"] = status })
@@ -158,6 +167,52 @@ func TestListContinuesOnlyAnUnsuccessfulRun(t *testing.T) {
 		s.change(func() { s.content["plain"] = "3" })
 		getWithCode(t, 0, args...)
 		expectContent(t, filepath.Join(dir, "plain"), "3")
+	})
+}
+
+// An unfinished refresh remembers which file it may replace. That permission must not pass to a stricter request.
+func TestUnfinishedRefreshDoesNotOverrideFail(t *testing.T) {
+	alsoOnService(t, func(t *testing.T, dir string, flags ...string) {
+		s := newVersionServer(t, map[string]string{"a": "one"})
+		file := filepath.Join(dir, "a")
+		args := append([]string{s.url + "a", file}, flags...)
+		getWithCode(t, 0, args...)
+		s.change(func() { s.content["a"] = "two" })
+		getWithCode(t, 0, append(args, "--no-start")...)
+		getWithCode(t, 5, append(args, "--if-exists", "fail")...)
+		expectContent(t, file, "one")
+	})
+}
+
+func TestAnotherTokenDoesNotReplaceFile(t *testing.T) {
+	alsoOnService(t, func(t *testing.T, dir string, flags ...string) {
+		s := newVersionServer(t, map[string]string{"report.pdf": "one"})
+		file := filepath.Join(dir, "report.pdf")
+		get := func(code int, token string) {
+			t.Helper()
+			getWithCode(t, code, append([]string{s.url + "report.pdf?token=" + token, file}, flags...)...)
+			expectContent(t, file, "one")
+		}
+		get(0, "A")
+		get(0, "B")
+		s.change(func() { s.content["report.pdf"] = "two" })
+		get(5, "C")
+	})
+}
+
+func TestMatchingFileAfterFailedDownload(t *testing.T) {
+	alsoOnService(t, func(t *testing.T, dir string, flags ...string) {
+		s := newVersionServer(t, nil)
+		s.change(func() { s.status["a"] = http.StatusNotFound })
+		file := filepath.Join(dir, "a")
+		args := append([]string{s.url + "a", file}, flags...)
+		getWithCode(t, 1, args...)
+		writeDated(t, file, "one", time.Now())
+		checksum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte("one")))
+		stdout := getWithCode(t, 0, append(args, "--if-exists", "skip", "--checksum", checksum, "-o", "json")...)
+		if !strings.Contains(stdout, "COMPLETED") {
+			t.Errorf("the result is not a completed transfer:\n%s", stdout)
+		}
 	})
 }
 

@@ -5774,8 +5774,7 @@ type FindResultResponse struct {
 	// copied.
 	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// The upload with this id is unfinished and cannot send what its source has now, or the download
-	// with this derived id is unfinished and has another source. Always present, except from servers
-	// of earlier versions, which compare neither uploads nor moves.
+	// with this derived id is unfinished and has another source.
 	SourceChanged *bool `protobuf:"varint,2,opt,name=source_changed,json=sourceChanged,proto3,oneof" json:"source_changed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

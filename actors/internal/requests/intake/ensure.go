@@ -260,7 +260,7 @@ func (c *ensuring) repetition(d current.Decision) *request.Spec {
 		spec.ContinueFrom = earlier.ContinueFrom
 	}
 	mayInherit := c.facts.File == nil && (c.facts.Last.SameRequest || c.facts.Last.SameSource)
-	if mayInherit && spec.IfExists == request.IfExistsFail && earlier.Refreshes() {
+	if mayInherit && c.request.IfExists == current.Update && earlier.Refreshes() {
 		spec.ReplaceETag = earlier.ReplaceETag
 		spec.KeepIdentical = false
 	}
@@ -423,7 +423,8 @@ func (c *ensuring) joinFailed(ctx context.Context, err *errcode.Error) error {
 // keep returns the transfer that describes the current file, and records the file if there is none.
 func (c *ensuring) keep(ctx context.Context) (Ensured, error) {
 	done := Ensured{View: c.describing, Action: current.Keep, SourceAsked: c.compared.Unchanged && c.compared.Source != nil}
-	if done.View == nil && (c.request.IfExists == current.Skip || c.facts.Repeated) {
+	skipsAgain := c.request.IfExists == current.Skip && c.facts.Checksum == current.NotAsked
+	if done.View == nil && (skipsAgain || c.facts.Repeated) {
 		done.View = c.last
 	}
 	if done.View == nil {

@@ -17,6 +17,9 @@ func (c *ensuring) refusal(why current.Refusal) *errcode.Error {
 	switch why {
 	case current.FileExists:
 		e := errExists(c.spec)
+		if c.facts.File.Origin == current.Edited {
+			e.Message += " and was modified after it was downloaded"
+		}
 		if c.controlFile != "" {
 			e.Message += ", and cannot be resumed: found control file " + c.controlFile + ", so the partial download may have gaps"
 		}

@@ -138,12 +138,15 @@ func (c *ensuring) compareRecord(ctx context.Context, file *current.File) error 
 		c.describing = c.result
 	}
 	otherUser := place.OtherUser(done.Spec.Source.UserKey(), c.spec.Source.UserKey())
+	ofThisRun := c.spec.ListRun != "" && c.spec.ListRun == done.Spec.ListRun
+	// Unlike a signature, a token may select the file, and then the earlier one must not be replaced.
+	otherToken := place.WithoutSignature(done.Spec.Source.URL()) != place.WithoutSignature(c.spec.Source.URL())
 	switch {
-	case otherUser, remembered.Adopted, !transfer.SameSource(done.Spec, c.spec):
+	case otherUser, otherToken && !ofThisRun, remembered.Adopted, !transfer.SameSource(done.Spec, c.spec):
 	case status == current.Unchanged:
 		file.Origin = current.Own
 		file.Suspect = done.HasContentWarning()
-		file.OfThisRun = c.spec.ListRun != "" && c.spec.ListRun == done.Spec.ListRun
+		file.OfThisRun = ofThisRun
 	case status == current.Different:
 		file.Origin = current.Edited
 	default:
@@ -242,7 +245,7 @@ func (c *ensuring) compareResult(ctx context.Context) (inspect.Comparison, error
 	default: // the file cannot be replaced, so a false alarm would fail the request
 		policy = current.Policy{Adopt: true, Strictness: current.ByContent}
 	}
-	if policy.Strictness == current.ByVersion {
+	if policy.Strictness == current.ByVersion && !policy.WantsProof {
 		// The transfer asks again if the source is slow to respond.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadlineCause(ctx, c.checkUntil, errSlowSource)
