@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-
-	"godwit/internal/retry"
 )
 
 // largeRequest is the size in bytes above which the server may queue a request behind other large requests.
@@ -87,13 +85,8 @@ func (c *Client) tryWhileResponsive(ctx context.Context, s *server, req proto.Me
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		for retry.Sleep(ctx, c.cfg.CallTimeout/2) == nil {
-			checking, stop := context.WithTimeout(ctx, c.cfg.CallTimeout/2)
-			_ = c.checkReady(checking, s.base) // any response will do
-			if errors.Is(checking.Err(), context.DeadlineExceeded) {
-				cancel(errUnresponsive)
-			}
-			stop()
+		if c.awaitUnresponsive(ctx, s) {
+			cancel(errUnresponsive)
 		}
 	}()
 	answer, err = s.unary(ctx, req)
@@ -101,6 +94,24 @@ func (c *Client) tryWhileResponsive(ctx context.Context, s *server, req proto.Me
 		return nil, false, errUnresponsive
 	}
 	return answer, err != nil && time.Since(began) >= c.cfg.CallTimeout, err
+}
+
+// awaitUnresponsive checks the health of s until it does not respond in time, or until ctx is done and it returns false.
+func (c *Client) awaitUnresponsive(ctx context.Context, s *server) bool {
+	interval := max(c.cfg.CallTimeout/2, time.Second)
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(interval):
+		}
+		checking, stop := context.WithTimeout(ctx, interval)
+		_ = c.checkReady(checking, s.base) // any response will do
+		stop()
+		if errors.Is(checking.Err(), context.DeadlineExceeded) && ctx.Err() == nil {
+			return true
+		}
+	}
 }
 
 var errUnresponsive = errors.New("server stopped responding")

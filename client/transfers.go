@@ -49,7 +49,8 @@ func batches(transfers []*pb.Transfer) iter.Seq[[]*pb.Transfer] {
 		for rest := transfers; len(rest) > 0; {
 			n := 1
 			for size := proto.Size(rest[0]); n < min(len(rest), maxBatch); n++ {
-				if size += proto.Size(rest[n]); size > maxBatchBytes {
+				size += proto.Size(rest[n])
+				if size > maxBatchBytes {
 					break
 				}
 			}
@@ -152,12 +153,6 @@ func (c *Client) Pause(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id})
 }
 
-// PauseUnattended is like [Client.Pause], but the transfer resumes automatically when a godwit command starts watching
-// it.
-func (c *Client) PauseUnattended(ctx context.Context, id string) (*pb.Transfer, error) {
-	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id, Unattended: true})
-}
-
 // Resume resumes a transfer that was paused by [Client.Pause] or by a recoverable error. It follows the same retry
 // rules as [Client.Start].
 func (c *Client) Resume(ctx context.Context, id string) (*pb.Transfer, error) {
@@ -216,21 +211,6 @@ func (c *Client) Update(ctx context.Context, req *pb.UpdateTransferRequest) (*pb
 // Inspect describes the source of a download without creating a transfer.
 func (c *Client) Inspect(ctx context.Context, req *pb.InspectSourceRequest) (*pb.InspectSourceResponse, error) {
 	return call[*pb.InspectSourceResponse](ctx, c, operation{name: "inspect source", noTimeout: true}, req)
-}
-
-// FindResult checks whether t's destination is already up to date with its source. If so, it returns the completed
-// transfer that produced it; otherwise it returns nil. If adopt is true, a destination with no recorded download is
-// considered up to date if it has the same size as the source and is not older.
-func (c *Client) FindResult(ctx context.Context, t *pb.Transfer, adopt bool) (*pb.Transfer, error) {
-	res, err := c.CompareResult(ctx, &pb.FindResultRequest{Transfer: t, Adopt: adopt})
-	return res.GetTransfer(), err
-}
-
-// CompareResult is like [Client.FindResult], but returns the full response, which also indicates whether the source of
-// an unfinished upload has changed.
-func (c *Client) CompareResult(ctx context.Context, req *pb.FindResultRequest) (*pb.FindResultResponse, error) {
-	op := operation{name: "find result", id: req.GetTransfer().GetId(), noTimeout: true}
-	return call[*pb.FindResultResponse](ctx, c, op, req)
 }
 
 // Explain returns a transfer and a human-readable explanation of its state. For a transfer that is not running, it
