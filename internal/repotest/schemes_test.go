@@ -40,6 +40,7 @@ var notPlaces = map[string]string{
 	"node/config/statestore.go ParseStateStore":                     "the state store",
 	"storage/backend/s3/url.go ParseURL":                            "the state store",
 	"transfer.go pathOf":                                            "a place, in a package that must not link the table and its modules",
+	"cmd/godwit/internal/submit/retries.go isDown":                  "the first part of an error code",
 	"transfer/apply_mirrors.go concernsSource":                      "the first part of an error code",
 }
 

@@ -56,7 +56,7 @@ func TestErrorsNameTheirSubjectAndAdviseOnce(t *testing.T) {
 		{"get -q $URL/418 $DIR/b", "$URL/418: server responded with 418 I'm a teapot [http.status]\n"},
 		{"get -q $URL/403 $DIR/c --timeout 600", "$URL/403: server responded with 403 Forbidden [http.status]\n  Check your permissions, and that the signed URL or cookies have not expired. Quote signed URLs so that the shell does not interpret & or %.\n"},
 		{"get -q https://$HOST/a $DIR/d --retries 0 --timeout 1d", "https://$HOST/a: the server $HOST responded with plain HTTP instead of TLS; use http:// [tls.handshake]\n"},
-		{"get -q $URL/a $DIR/mine", "$DIR/mine already exists [dest.exists]\n  To keep it, pass --if-exists skip. To replace it with $URL/a, pass --if-exists overwrite, or --if-newer to do so only if the source has changed.\n"},
+		{"get -q $URL/a $DIR/mine", "$DIR/mine already exists [dest.exists]\n  To keep it, pass --if-exists skip. To replace it with $URL/a, pass --if-exists overwrite, or --if-newer to do so unless it is up to date.\n"},
 		{"get -q $URL/401 $DIR/g -u ann:pw", "$URL/401: server responded with 401 Unauthorized [http.status]\n  Authentication failed: check the value of --user.\n"},
 		{"get -q $URL/a $DIR/e --checksum sha512:abc", "invalid sha512 checksum: expected 128 hex digits, got 3 [checksum.invalid]\n"},
 		{"get -q $URL/a $DIR/f --checksum-file $DIR/SUMS", "$DIR/SUMS has no entry for f [checksum.invalid]\n"},

@@ -538,7 +538,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				common: getCmd | cpCmd,
 				on:     downloads | folders,
 				needs:  []condition{notStdout},
-				usage:  "replace an existing file if it has changed on the server",
+				usage:  "replace an existing file, whoever wrote it, unless it is up to date",
 			},
 			{
 				name:   "continue",

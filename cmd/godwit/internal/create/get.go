@@ -57,7 +57,6 @@ To use a browser's "Copy as cURL" command, replace 'curl' with 'godwit get'.`,
   godwit get -i urls.txt downloads/
   godwit get https://example.com/a.iso https://example.com/b.iso -P /srv/images
   godwit get https://example.com/big.iso --checksum sha512:0fa4…
-  godwit get https://example.com/latest.db --if-newer
   godwit get https://example.com/big.iso --continue-from ~/Downloads/big.iso.part
   godwit get -r https://example.com/pub/ mirror/
   godwit get 'sftp://example.com/out/*.csv' incoming/

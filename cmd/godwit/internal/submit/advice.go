@@ -184,7 +184,7 @@ func (r *Runner) adviceForExisting(t *pb.Transfer) string {
 	case r.App.Command != nil && r.App.Command.Name() == "get" && stored(t.GetSource()) && stored(t.GetDestination()):
 		return "The last argument is the destination. To download both files, add a folder after it, such as ./\n  " + advice + "."
 	case t.GetDirection() != pb.Transfer_UPLOAD && r.App.Offers("if-newer"):
-		return advice + ", or --if-newer to do so only if the source has changed."
+		return advice + ", or --if-newer to do so unless it is up to date."
 	}
 	return advice + "."
 }

@@ -106,7 +106,8 @@ func (q *ensurer) explainRefusal(want *pb.Transfer, err error) error {
 		return err
 	}
 	command := func(verb string) string { return q.session.CommandLine("transfer", verb, e.Transfer) }
-	code, reason := errcode.Code(e.Code), errcode.Reason(e.Reason)
+	code := errcode.Code(e.Code)
+	reason := errcode.Reason(e.Reason)
 	named := !request.IsDerivedID(want.GetId())
 	explained := &cli.Error{Code: e.Code, Message: e.Message}
 	switch {

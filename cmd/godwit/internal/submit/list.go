@@ -6,6 +6,7 @@ import (
 	"errors"
 	"iter"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -62,6 +63,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 		brief:     len(all) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
 	}
 	l.ensurer.outage = new(sharedOutage)
+	l.abandonedBatch = new(atomic.Bool)
 	switch {
 	case results.isSingle():
 		log.printLine = func(string) {}
@@ -152,6 +154,8 @@ type listRun struct {
 	printsIDs bool // whether all IDs are printed at the end
 	// brief saves memory by only counting successful transfers instead of keeping their details.
 	brief bool
+	// abandonedBatch is set if an interrupt ended a call that may have created transfers.
+	abandonedBatch *atomic.Bool
 }
 
 func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
@@ -264,7 +268,10 @@ func (l *listRun) ensureBatch(ctx context.Context, chunk []*outcome) (again []*o
 	for _, o := range chunk {
 		req.Transfers = append(req.Transfers, q.prepare(l.message(o)))
 	}
-	results, _ := l.session.EnsureMany(ctx, req) // an error recurs for each entry
+	results, err := l.session.EnsureMany(ctx, req) // an error recurs for each entry
+	if err != nil && ctx.Err() != nil {
+		l.abandonedBatch.Store(true)
+	}
 	for i, result := range results {
 		err := client.ErrorOfResult(result)
 		if e, ok := errors.AsType[*client.Error](err); ok && q.retriesAfter(e) {
@@ -326,7 +333,7 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 			if o.ended() {
 				delete(incomplete, o.id)
 				l.backlog.remove(o)
-				l.end(ctx, o, t)
+				l.end(o, t)
 			}
 			l.display.Show(t)
 		}
@@ -337,7 +344,7 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 }
 
 // end handles the final state of a watched transfer.
-func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
+func (l *listRun) end(o *outcome, t *pb.Transfer) {
 	if o.failure() == nil {
 		l.completed(t)
 	}

@@ -3,6 +3,8 @@ package submit
 import (
 	"context"
 	"crypto/rand"
+	"iter"
+	"slices"
 
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
@@ -14,46 +16,56 @@ import (
 // maxUnfinished limits how many unfinished downloads are searched for an earlier run.
 const maxUnfinished = 10 * session.PageSize
 
-// unfinishedRun returns the ID of the latest run that left a download of the list unfinished or failed, or "" if there
-// is none. An error counts as none, and recurs when the list is submitted.
-func unfinishedRun(ctx context.Context, s *session.Session, all []*Request) string {
-	unfinished := &pb.ListTransfersRequest{
+// unfinishedDownloads returns the downloads that are unfinished or failed, newest first. It stops at an error.
+func unfinishedDownloads(ctx context.Context, s *session.Session) iter.Seq[*pb.Transfer] {
+	req := &pb.ListTransfersRequest{
 		Statuses:    []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED, pb.Transfer_FAILED},
 		Direction:   pb.Transfer_DOWNLOAD,
 		NewestFirst: true,
 		PageSize:    session.PageSize,
 	}
-	runs := map[string]string{} // by destination
-	seen := 0
-	for t, err := range s.List(ctx, unfinished) {
-		seen++
-		if err != nil || seen > maxUnfinished {
-			break
+	return func(yield func(*pb.Transfer) bool) {
+		seen := 0
+		for t, err := range s.List(ctx, req) {
+			seen++
+			if err != nil || seen > maxUnfinished || !yield(t) {
+				return
+			}
 		}
-		if t.GetListRun() != "" {
-			runs[t.GetDestination().GetUrl()] = t.GetListRun()
-		}
-		if seen%session.PageSize != 0 {
-			continue
-		}
-		if run := runOf(all, runs); run != "" {
-			return run
-		}
-		clear(runs)
 	}
-	return runOf(all, runs)
 }
 
-func runOf(all []*Request, runs map[string]string) string {
-	if len(runs) == 0 {
-		return ""
-	}
-	for _, want := range all {
-		if run := runs[want.Destination()]; run != "" {
-			return run
+// unfinishedRun returns the ID of the latest run that left a download of the list unfinished or failed, or "" if there
+// is none. An error counts as none, and recurs when the list is submitted.
+func unfinishedRun(ctx context.Context, s *session.Session, all []*Request) string {
+	var destinations []string // sorted
+	for t := range unfinishedDownloads(ctx, s) {
+		if t.GetListRun() == "" {
+			continue
+		}
+		if destinations == nil {
+			for _, want := range all {
+				destinations = append(destinations, want.Destination())
+			}
+			slices.Sort(destinations)
+		}
+		if _, isListed := slices.BinarySearch(destinations, t.GetDestination().GetUrl()); isListed && !isSuperseded(ctx, s, t) {
+			return t.GetListRun()
 		}
 	}
 	return ""
+}
+
+// isSuperseded reports whether t failed, and is only kept for its completion group now that there is a later download to
+// its destination. The node deletes other such transfers.
+func isSuperseded(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
+	if t.GetStatus() != pb.Transfer_FAILED || t.GetCompletionGroup() == "" {
+		return false
+	}
+	for newest, err := range s.List(ctx, &pb.ListTransfersRequest{Destination: t.GetDestination().GetUrl(), NewestFirst: true, PageSize: 1}) {
+		return err == nil && newest.GetId() != t.GetId()
+	}
+	return false
 }
 
 // newRun returns the ID for a new run of a list.

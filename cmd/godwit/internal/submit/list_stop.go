@@ -23,15 +23,33 @@ const maxSavedRest = 5000
 // stop handles an interrupt by pausing local transfers or, with a server, submitting the rest of the list.
 func (l *listRun) stop(ctx context.Context, all, rest []*outcome) {
 	if l.session.Embedded() {
-		l.session.Halt(unfinishedIDs(all)...)
+		ids := unfinishedIDs(all)
+		if l.abandonedBatch.Load() {
+			ids = append(ids, l.listUnfinished(ctx, ids)...)
+		}
+		l.session.Halt(ids...)
 		return
 	}
 	if len(rest) > watchedChunkSize {
 		l.display.Note(fmt.Sprintf("Submitting the remaining %d files to the server. Interrupt again to skip them.", len(rest)))
 	}
-	for chunk := range slices.Chunk(rest, watchedChunkSize) { // the server completes the list on its own
-		l.submit(ctx, chunk)
+	l.ensurer.options.Detached = true // the server completes the list on its own
+	for chunk := range slices.Chunk(rest, watchedChunkSize) {
+		l.submit(context.WithoutCancel(ctx), chunk)
 	}
+}
+
+// listUnfinished asks the node for the unfinished transfers of this run that are not among known, oldest first.
+func (l *listRun) listUnfinished(ctx context.Context, known []string) (ids []string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), refreshTimeout)
+	defer cancel()
+	for t := range unfinishedDownloads(ctx, l.session) {
+		if t.GetListRun() == l.id && t.GetStatus() != pb.Transfer_FAILED && !slices.Contains(known, t.GetId()) {
+			ids = append(ids, t.GetId())
+		}
+	}
+	slices.Reverse(ids)
+	return ids
 }
 
 // pauseGivenUp pauses the local transfers that exceeded their [waitLimit].

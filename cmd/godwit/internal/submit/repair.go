@@ -3,11 +3,9 @@ package submit
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
-	"godwit/internal/lazyregexp"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -26,17 +24,10 @@ const (
 	needsCA    = "for a private CA, run the original command with --cacert FILE"
 )
 
-// wantsPassword matches SSH errors caused by a wrong or missing password. It is a fallback for errors without a
-// reason, such as those in records written by version 0.8.0.
-var wantsPassword = lazyregexp.New(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
-
 // hasOwnAdvice reports whether an error message already includes a hint. A second hint could be misleading, since the error may be
 // about a redirect target or jump host.
 func hasOwnAdvice(reason, message string, urls ...string) bool {
 	aboutPassword := reason == string(errcode.PasswordRefused)
-	if reason == "" {
-		aboutPassword = wantsPassword().MatchString(message) && !strings.Contains(message, "jump host ")
-	}
 	// If the password was rejected, disregard any hint in the message. That hint assumes that the password is correct,
 	// so the user still needs to be told how to supply another one.
 	return !aboutPassword && errcode.HasAdvice(errcode.WithoutNames(message, urls...))

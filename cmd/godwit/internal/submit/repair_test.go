@@ -44,24 +44,6 @@ func TestRepairIsPrependedToExistingHint(t *testing.T) {
 	}
 }
 
-func TestMissingPasswordHintExcludesJumpHost(t *testing.T) {
-	const refusal = "the server does not let bob in; "
-	for message, want := range map[string]bool{
-		refusal + "there is no password and no key to try":                            true,
-		refusal + "it accepts no keys, and no password was given":                     true,
-		refusal + "there is no password and no key to try; id_rsa needs a passphrase": false,
-		"jump host gate:22: " + refusal + "there is no password and no key to try":    false,
-	} {
-		repair := RepairOf(&pb.Transfer{
-			Source: &pb.Endpoint{Url: "sftp://bob@example.com/a"},
-			Error:  &pb.Error{Code: string(errcode.Login), Message: message},
-		})
-		if got := slices.Contains(repair.Step, "--user"); got != want {
-			t.Errorf("%s: the repair is %+v", message, repair)
-		}
-	}
-}
-
 func TestRepairPrefersReasonOverMessage(t *testing.T) {
 	for _, tt := range []struct {
 		reason  errcode.Reason
