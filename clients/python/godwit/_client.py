@@ -87,8 +87,11 @@ class Client:
                 if error.reason != "other_options":
                     raise
                 # A running transfer of this URL cannot take our options or signature, but may deliver the file.
-                with contextlib.suppress(Failed):
+                try:
                     self.wait(error.transfer, timeout=seconds_until(deadline), progress=progress)
+                except Failed as failed:
+                    if failed.code == "transfer.canceled":
+                        raise
                 continue
             result = self.wait(ensured["transfer"]["id"], timeout=seconds_until(deadline), progress=progress)
             if ensured["outcome"] == "CURRENT" or not was_replaced(self, result, request):
