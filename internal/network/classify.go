@@ -165,8 +165,8 @@ func isTimeout(err error) bool {
 
 func isConnect(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
-	return (ok && (op.Op == "dial" || op.Op == "socks connect" || op.Op == "proxyconnect")) ||
-		errors.Is(err, syscall.ECONNREFUSED)
+	wasDialing := ok && (op.Op == "dial" || op.Op == "socks connect" || op.Op == "proxyconnect")
+	return wasDialing || errors.Is(err, syscall.ECONNREFUSED)
 }
 
 // violation describes what is wrong with a malformed HTTP response, or returns "" for any other error. Package net/http

@@ -322,7 +322,8 @@ func decideUnfinished(r Request, f Facts) Decision {
 	if !mayTakeOver(r, last) {
 		return do(Create) // it fails unless it may displace the other; see transfer.State.DisplacementBy
 	}
-	if last.Opening && last.SameRequest && r.IfExists == Overwrite && !r.Detached && !f.Awaited {
+	needsLatestVersion := r.IfExists == Overwrite && !r.Detached
+	if last.Opening && last.SameRequest && needsLatestVersion && !f.Awaited {
 		return do(Await)
 	}
 	if last.Opened && last.SameRequest && !f.Interrupted {

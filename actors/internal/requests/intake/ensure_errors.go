@@ -59,7 +59,7 @@ func (c *ensuring) errBusy() *errcode.Error {
 	return c.aboutLast(errcode.DestBusy, errcode.OtherOptions, "transfer %s is already writing to %s with different options", c.lastID(), c.shownDestination())
 }
 
-// errIDUsed returns the error for a named transfer that has ended.
+// errIDUsed returns the error for a finished transfer that has the user's ID.
 func (c *ensuring) errIDUsed() *errcode.Error {
 	why := ""
 	switch {
