@@ -1747,7 +1747,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/FindResult:
     post:
-      description: Reports whether the destination of a transfer already holds the current content of the source, so that nothing needs to be copied. It may read both.
+      description: Reports whether the destination of a transfer already holds the current content of the source, so that nothing needs to be copied. It may read both. EnsureTransfer also acts on the result.
       operationId: FindResult
       requestBody:
         content:
@@ -4669,7 +4669,7 @@ components:
     FindResultResponse:
       properties:
         sourceChanged:
-          description: The upload with this id is unfinished and cannot send what its source has now, or the download with this derived id is unfinished and has another source. Always present, except from servers of earlier versions, which compare neither uploads nor moves.
+          description: The upload with this id is unfinished and cannot send what its source has now, or the download with this derived id is unfinished and has another source.
           type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'

@@ -317,7 +317,7 @@ type TransferServiceClient interface {
 	// Describes the source of a download without creating a transfer.
 	InspectSource(context.Context, *v1.InspectSourceRequest) (*v1.InspectSourceResponse, error)
 	// Reports whether the destination of a transfer already holds the current content of the source,
-	// so that nothing needs to be copied. It may read both.
+	// so that nothing needs to be copied. It may read both. EnsureTransfer also acts on the result.
 	FindResult(context.Context, *v1.FindResultRequest) (*v1.FindResultResponse, error)
 	// Explains why a transfer is not running, or what limits it.
 	ExplainTransfer(context.Context, *v1.ExplainTransferRequest) (*v1.ExplainTransferResponse, error)
@@ -459,7 +459,7 @@ type TransferServiceHandler interface {
 	// Describes the source of a download without creating a transfer.
 	InspectSource(context.Context, *v1.InspectSourceRequest) (*v1.InspectSourceResponse, error)
 	// Reports whether the destination of a transfer already holds the current content of the source,
-	// so that nothing needs to be copied. It may read both.
+	// so that nothing needs to be copied. It may read both. EnsureTransfer also acts on the result.
 	FindResult(context.Context, *v1.FindResultRequest) (*v1.FindResultResponse, error)
 	// Explains why a transfer is not running, or what limits it.
 	ExplainTransfer(context.Context, *v1.ExplainTransferRequest) (*v1.ExplainTransferResponse, error)
