@@ -36,11 +36,12 @@ func TestFindResult(t *testing.T) {
 			s.Priority = request.PriorityHigh
 			s.Retries = 9
 		}},
-		"another URL":            {second: func(s *request.Spec) { s.Source.Place = place.Of(s.Source.URL() + "?v=2") }, other: true},
-		"another form":           {second: header("Accept", "text/csv"), other: true},
-		"another token":          {first: header("Authorization", "Bearer a"), second: header("Authorization", "Bearer b")},
-		"another id":             {second: func(s *request.Spec) { s.ID = "b" }, other: true},
-		"the next derived id":    {id: derived, second: func(s *request.Spec) { s.ID += "-2" }},
+		"another URL":   {second: func(s *request.Spec) { s.Source.Place = place.Of(s.Source.URL() + "?v=2") }, other: true},
+		"another form":  {second: header("Accept", "text/csv"), other: true},
+		"another token": {first: header("Authorization", "Bearer a"), second: header("Authorization", "Bearer b")},
+		"another id":    {second: func(s *request.Spec) { s.ID = "b" }, other: true},
+		// A command repeats a request, not a call. Ensure then downloads the file again, because it may be outdated.
+		"the next derived id":    {id: derived, second: func(s *request.Spec) { s.ID += "-2" }, other: true},
 		"a checksum":             {second: func(s *request.Spec) { s.SHA256 = strings.Repeat("0", 64) }, other: true},
 		"another file":           {between: func(b *systemtest.Bubble) { b.Objects.Publish("/results/a", []byte("other")) }, other: true},
 		"a stored source":        {first: stored},
