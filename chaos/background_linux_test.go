@@ -135,7 +135,7 @@ func TestRepeatedCommandAttaches(t *testing.T) {
 		l.says(wait(t, repeated).stderr, "continues in the background")
 		l.says(l.run("godwit -o json "+c.list), `"RUNNING"`)
 	}
-	if n := l.file("a").requests.Load(); n != 1 {
+	if n := l.file("a").requests.Load() - l.file("a").checks.Load(); n != 1 {
 		t.Errorf("the download was requested %d times, want once", n)
 	}
 	l.release()

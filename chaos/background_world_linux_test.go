@@ -285,9 +285,9 @@ type heldOrigin struct {
 type heldFile struct {
 	once    sync.Once
 	content []byte
-	// beginnings counts how often the first byte was sent.
-	requests, holding, beginnings atomic.Int64
-	uploaded                      atomic.Pointer[[]byte]
+	// checks counts the HEAD requests among requests. beginnings counts how often the first byte was sent.
+	requests, checks, holding, beginnings atomic.Int64
+	uploaded                              atomic.Pointer[[]byte]
 }
 
 func startHeldOrigin(t *testing.T) *heldOrigin {
@@ -319,6 +319,9 @@ func (o *heldOrigin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := filepath.Base(r.URL.Path)
 	f := o.file(name)
 	f.requests.Add(1)
+	if r.Method == http.MethodHead {
+		f.checks.Add(1)
+	}
 	hold := func() error {
 		if strings.Contains(name, "free") {
 			return nil

@@ -298,16 +298,17 @@ func decideByID(r Request, f Facts) Decision {
 	case r.HasEffects:
 		return another
 	}
-	switch f.Result {
-	case NotAsked:
+	// A job may be submitted while its source is down, and submitting it again is no error either.
+	isResubmitted := r.Named && r.Detached && !r.Upload && !r.Move
+	switch {
+	case f.Result == NotAsked:
 		return do(CompareResult)
-	case Same:
+	case f.Result == Same, f.Result == Unavailable && isResubmitted:
 		return do(Keep)
-	case Refused, Unavailable:
+	case f.Result == Refused, f.Result == Unavailable:
 		return refuse(SourceFailed)
-	default:
-		return another
 	}
+	return another
 }
 
 // mayReportMove reports whether a completed move may be the result of this request. It is reported only once. After

@@ -70,8 +70,8 @@ func decideByChecksum(r Request, f Facts) Decision {
 		return do(CompareChecksum)
 	case f.Checksum == Same && !file.WrongSize:
 		return do(Keep)
-	case r.IfExists == Skip && f.Checksum == Same:
-		return do(Create) // the transfer reports the wrong size
+	case r.IfExists == Skip && (f.Checksum == Same || r.Detached):
+		return do(Create) // the transfer reports the wrong size or checksum
 	case r.IfExists == Skip:
 		return refuse(WrongChecksum)
 	case r.IfExists != Update || file.Origin != Own:

@@ -272,13 +272,18 @@ var errSlowSource = errcode.Errorf(errcode.Timeout, "source did not respond in t
 
 // compareNamed compares the source with the completed download that has the user's ID.
 func (c *ensuring) compareNamed(ctx context.Context, spec *request.Spec) (inspect.Comparison, error) {
+	if c.request.Detached {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadlineCause(ctx, c.checkUntil, errSlowSource)
+		defer cancel()
+	}
 	done := &c.last.State
 	if done.Skipped && done.Gen.Stored == "" { // it found an identical file, and recorded no version
 		proof, err := c.in.Stores.For(ctx).FindCopy(ctx, spec)
 		if !backend.IsTransient(err) {
 			err = nil
 		}
-		return inspect.Comparison{Unchanged: proof != nil}, err
+		return inspect.Comparison{Unchanged: proof != nil}, cmp.Or(context.Cause(ctx), err)
 	}
 	c.there, _ = c.in.Inspector.Destination(ctx, spec)
 	policy := current.Policy{Adopt: true, Strictness: current.Lenient}
@@ -287,7 +292,8 @@ func (c *ensuring) compareNamed(ctx context.Context, spec *request.Spec) (inspec
 	}
 	remembered := done.Result()
 	remembered.Requested = backend.Identify(spec.Source.URL())
-	return c.in.Inspector.CompareWith(ctx, spec, c.there, remembered, policy)
+	compared, err := c.in.Inspector.CompareWith(ctx, spec, c.there, remembered, policy)
+	return compared, cmp.Or(context.Cause(ctx), err)
 }
 
 // compareProgress compares the source with the version that the last transfer is copying.
