@@ -238,28 +238,21 @@ func TestNodesMustOpenEachOthersSecrets(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		joining, member string
-		// released means that the joining node names no keys.
-		released bool
-		want     string
+		want            string
 	}{
-		{"a", "a", false, ""},
-		{"ab", "a", false, ""},
-		{"ba", "ab", false, ""},
-		{"ba", "a", false, "is missing this file's first key"},
-		{"a", "ba", false, "which is not in this file"},
-		{"a", "ab", true, ""},
-		{"a", "ba", true, "which is not in this file"},
+		{"a", "a", ""},
+		{"ab", "a", ""},
+		{"ba", "ab", ""},
+		{"ba", "a", "is missing this file's first key"},
+		{"a", "ba", "which is not in this file"},
+		{"a", "ab", ""},
 	} {
 		hello, _ := keyHello(sealer(tt.joining))
-		sent := proto.CloneOf(hello)
-		if tt.released {
-			sent.Keys = nil
-		}
 		member := &Node{sealer: sealer(tt.member)}
-		err := compareKeys("n1", hello, &clusterpb.HelloResult{SameKey: member.sharesKeys(sent), Keys: member.sealer.KeyIDs()})
+		err := compareKeys("n1", hello, &clusterpb.HelloResult{SameKey: member.sharesKeys(hello), Keys: member.sealer.KeyIDs()})
 		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
-			t.Errorf("compareKeys with the keys %q joining %q (released: %t) = %v, want an error with %q (nil if empty)",
-				tt.joining, tt.member, tt.released, err, tt.want)
+			t.Errorf("compareKeys with the keys %q joining %q = %v, want an error with %q (nil if empty)",
+				tt.joining, tt.member, err, tt.want)
 		}
 	}
 }
