@@ -23,6 +23,7 @@ import (
 
 	"godwit"
 	"godwit/client"
+	"godwit/internal/apirevision"
 	"godwit/internal/seedtest"
 	"godwit/node"
 	"godwit/node/background"
@@ -77,7 +78,8 @@ func newTripwire(w *world) *tripwire {
 	server := &http.Server{Handler: tw}
 	go server.Serve(must(net.Listen("unix", w.dir+"/wire")))
 	w.Cleanup(func() { server.Close() })
-	tw.program = w.script("wired", `read -r line; echo '{"socket": "`+w.dir+`/wire"}'; cat >/dev/null`)
+	greeting := fmt.Sprintf(`{"revision": %d, "socket": "%s/wire"}`, apirevision.Current, w.dir)
+	tw.program = w.script("wired", `read -r line; echo '`+greeting+`'; cat >/dev/null`)
 	return tw
 }
 
