@@ -171,11 +171,11 @@ class WithTLS(unittest.TestCase):
         clients = [self.cluster.client(name) for name in self.cluster.nodes] * 4
         for count, options in enumerate([{}, {"path": "sub/"}, {"path": "b", "checksum": sha256(OLD)}], 1):
             self.site.release.clear()
-            callbacks = [mock.Mock() for _ in clients]
-            pairs = zip(clients, callbacks, strict=True)
-            calls = [self.pool.submit(self.fetch, client=c, progress=p, **options) for c, p in pairs]
-            for call, callback in zip(calls, callbacks, strict=True):
-                until(lambda call=call, callback=callback: callback.called or call.done())
+            self.site.held.clear()
+            progress = mock.Mock()
+            calls = [self.pool.submit(self.fetch, client=c, progress=progress, **options) for c in clients]
+            # A call that finds the transfer waiting for its body reports no progress until that arrives.
+            until(lambda progress=progress: progress.called and self.site.held.is_set())
             self.site.release.set()
             self.assertEqual({call.result().read_bytes() for call in calls}, {OLD})
             self.assertEqual(len(self.transfers()), count)
