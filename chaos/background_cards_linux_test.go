@@ -156,15 +156,15 @@ func TestBackupDisksTakeTurns(t *testing.T) {
 	}
 }
 
-func TestSnapshotOnAnotherDiskWarnsOfOldFiles(t *testing.T) {
+func TestSnapshotOnAnotherDiskAsksAboutOldFiles(t *testing.T) {
 	l := newLaptopWithCards(t)
 	l.write("1/gone", "1/a", "1/b", "2/a", "2/b", "3/a", "3/b")
 	l.withCards(`
 		backup() { plug $1; godwit sync $2/ usb/to/ --delete 2>said; }
 		backup a 1
 		backup b 2
-		backup a 3
-		grep -q 'kept 1 file' said`)
+		backup a 3 || test $? = 5
+		grep -q 'who wrote 1 file' said`)
 }
 
 func TestNamedTransferIsNotJoinedOnAnotherDisk(t *testing.T) {

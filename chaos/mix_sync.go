@@ -63,7 +63,7 @@ func (l *mixLoad) openSyncs(ctx context.Context) error {
 			width = wideTree
 		}
 		s.change(s.plant(width))
-		settings := &pb.Sync{Delete: pb.Sync_OWN, MaxDelete: "off", Checksums: s.checksums()}
+		settings := &pb.Sync{Delete: pb.Sync_OWN, MaxDelete: "off", Checksums: s.checksums(), Filter: &pb.SyncFilter{MinSize: 1}}
 		if err := s.create(ctx, s.from.endpoint(syncFolder), s.to.endpoint(copyFolder), settings); err != nil {
 			return err
 		}
@@ -165,6 +165,10 @@ func (s *mixSync) round(ctx context.Context) error {
 	}
 	s.trespass(ctx)
 	shown, err := s.await(ctx, requested)
+	if shown.GetStatus() == pb.Sync_NEEDS_APPROVAL { // a rollback lost the index, so keep the foreign files
+		_, _ = s.team.on(s.l.m.c.Nodes()[0]).AcknowledgeSync(ctx, s.name, 0) // on error, the next run asks again
+		return s.round(ctx)
+	}
 	if err == nil {
 		s.observe(shown)
 	}

@@ -100,7 +100,7 @@ func (t *mixTree) plant(files int) *history.Change {
 	if t.large {
 		c.Written = append(c.Written, largeFile)
 	}
-	c.Foreign = []string{t.newPath("foreign", 0)}
+	c.Removed = []string{failingFile}
 	return c
 }
 
@@ -122,7 +122,7 @@ func (t *mixTree) grow() *history.Change {
 	if t.large && t.dice.IntN(3) == 0 {
 		c.Written = append(c.Written, largeFile)
 	}
-	if t.dice.IntN(4) == 0 {
+	if t.dice.IntN(4) == 0 || c.Version == 2 {
 		c.Foreign = []string{t.newPath("foreign", 0)}
 	}
 	if t.failing {
@@ -154,6 +154,10 @@ func (t *mixTree) apply(c *history.Change) error {
 		err = errors.Join(err, t.to.store.put(t.to.prefix+path, t.content(path, c.Version), modified))
 	}
 	for _, path := range c.Removed {
+		if path == failingFile { // a file with a checksum must exist, but the sync does not select an empty one
+			err = errors.Join(err, t.from.store.put(t.from.prefix+path, webtest.Content{}, modified))
+			continue
+		}
 		err = errors.Join(err, t.from.store.remove(t.from.prefix+path))
 	}
 	e.End = t.rec.Now()

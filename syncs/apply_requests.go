@@ -93,7 +93,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 		return m.refuse(errcode.Stale, "settings were changed by another request; try again")
 	}
 	if !m.Exists() {
-		m.State = State{Created: m.Now.UTC(), Draft: true}
+		m.State = State{Created: m.Now.UTC(), Draft: true, Extras: plan.ExtrasUnknown}
 	}
 	if refusal := m.keepRetryFor(&ev); refusal != nil {
 		return refusal
@@ -122,6 +122,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	}
 	if change != nil {
 		m.SourceChange = change
+		m.Extras = change.Extras
 	}
 	if changed && !sameWork(spec, &m.Spec) {
 		m.dropWork()
@@ -196,7 +197,6 @@ func sameWork(a, b *plan.Spec) bool {
 	x.Cron = b.Cron
 	x.ExpectEvery = b.ExpectEvery
 	x.KeepRuns = b.KeepRuns
-	x.RequireListed = b.RequireListed
 	x.Task = b.Task
 	x.Notifications = b.Notifications
 	return a.SameEnds(b) && a.Template.Site == b.Template.Site && actsLike(&x, *b)

@@ -218,10 +218,15 @@ func (m *machine) startPlan() {
 	m.plans++
 	m.activity.planning.plan = m.plans
 	m.activity.planning.retryAt = time.Time{}
+	extras := m.Extras
+	if m.activity.kind == previewActivity && m.Preview.SourceChange != nil {
+		extras = m.Preview.SourceChange.Extras
+	}
 	m.do(StartPlan{
 		Pass:    m.pass(),
 		Plan:    m.plans,
 		Index:   m.activity.index,
+		Extras:  extras,
 		Apart:   m.Apart,
 		Emptied: m.mayHaveMoved(),
 		First:   m.LastSuccess.IsZero(),
@@ -255,7 +260,9 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	m.Apart = m.Apart || ev.Apart
 	run.AddFolderErrors(ev.FolderErrors)
 	run.IndexLost = run.IndexLost || ev.IndexLost
-	run.DestinationMoved = m.activity.spec.MaxDelete.SourceChange.MovesDestination()
+	if ev.IndexLost && !run.DryRun {
+		m.Extras = plan.ExtrasUnknown
+	}
 	m.hurry()
 }
 
@@ -348,7 +355,7 @@ func (m *machine) endStep() {
 	a := m.activity
 	pass := m.pass()
 	a.next, a.status, a.reason = Next(a.spec, &pass.Run)
-	if lack := m.shortfall(a.spec, &pass.Run); lack != "" && a.status == StatusSucceeded {
+	if lack := m.shortfall(a.spec, &pass.Run); lack != "" && a.status == StatusSucceeded && a.reason != reasonRelist {
 		a.status = StatusIncomplete
 		a.reason = lack
 	}
@@ -471,6 +478,10 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	}
 	idle := m.foundNothing(index)
 	m.Index = index
+	listedAll := run.Planned && run.FolderErrorCount == 0 && run.replacesEarlierResults()
+	if listedAll && m.Extras == plan.ExtrasUnknown && !m.SourceChange.BlocksRuns() {
+		m.Extras = plan.ExtrasMarked
+	}
 	if status == StatusSucceeded && !run.DryRun {
 		m.shareSuccess()
 	}

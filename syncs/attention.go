@@ -24,19 +24,9 @@ type Concerns struct {
 type Acknowledged struct {
 	// At is the time a user last acknowledged the whole sync.
 	At time.Time `record:"acknowledged"`
-	// Warnings lists the kinds of warnings that were acknowledged. They are not flagged again for as long as they keep
+	// Warnings lists the codes of the warnings that were acknowledged. They are not flagged again for as long as they keep
 	// recurring.
 	Warnings []string `record:"acknowledged_doubts"`
-}
-
-// warningKind returns a key that identifies repeats of the same warning. For missing paths, the key includes the
-// message, and thus the number of paths. Otherwise, acknowledging one obsolete entry in the file list would also
-// suppress the warning if all the other listed files disappeared.
-func warningKind(warning *errcode.Error) string {
-	if warning.Code == errcode.ListedMissing {
-		return string(warning.Code) + ": " + warning.Message
-	}
-	return string(warning.Code)
 }
 
 // Attention returns the reason a sync needs attention, or nil. run is the run displayed with the sync, or nil before
@@ -95,7 +85,7 @@ func (s *State) concernsBefore(run *Run) (c Concerns) {
 	// Keep the warning after a run of a move or feed that delivered nothing, or the next poll of the source would clear
 	// it within seconds. Also keep it when a run is repeated because of a stale listing, since some warnings, such as
 	// an empty destination, arise only in the first run.
-	if warning := s.Inherited.Warning; (outlasts || s.isIdle(run) || run.isRelisting()) && warning != nil && !slices.Contains(s.Acknowledged.Warnings, warningKind(warning)) {
+	if warning := s.Inherited.Warning; (outlasts || s.isIdle(run) || run.isRelisting()) && warning != nil && !slices.Contains(s.Acknowledged.Warnings, string(warning.Code)) {
 		c.Warning = warning
 	}
 	return c
@@ -120,7 +110,7 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "%s", cmp.Or(run.explanation(plan.Failure{}), "the run is incomplete"))
 	}
 	for _, warning := range s.attentionWarnings(run) {
-		if !slices.Contains(s.Acknowledged.Warnings, warningKind(warning)) {
+		if !slices.Contains(s.Acknowledged.Warnings, string(warning.Code)) {
 			c.Warning = warning
 			break
 		}
@@ -144,9 +134,6 @@ func (s *State) attentionWarnings(run *Run) (warnings []*errcode.Error) {
 		if w.code != "" {
 			warnings = append(warnings, errcode.Errorf(w.code, "%s", w.text))
 		}
-	}
-	if n := s.missingPaths(&s.Spec, run); n > 0 {
-		warnings = append(warnings, errcode.Errorf(errcode.ListedMissing, "%s", SomeListedMissing(n)))
 	}
 	return warnings
 }
@@ -184,8 +171,8 @@ func (s *State) forgetResolvedWarnings(run *Run) {
 	}
 	var recurring []string
 	for _, warning := range s.attentionWarnings(run) {
-		if slices.Contains(s.Acknowledged.Warnings, warningKind(warning)) {
-			recurring = append(recurring, warningKind(warning))
+		if slices.Contains(s.Acknowledged.Warnings, string(warning.Code)) {
+			recurring = append(recurring, string(warning.Code))
 		}
 	}
 	s.Acknowledged.Warnings = recurring
@@ -199,6 +186,12 @@ func (m *machine) acknowledge(ev Acknowledge) {
 	if last := m.Last(); last != nil && last.Status.Ended() && !m.Work.Announce && (ev.Run == 0 || ev.Run == last.Number) {
 		seen = m.attentionWarnings(last)
 		last.Acknowledged = m.Now.UTC()
+		// A user who acknowledges a failure was not asked about extra files. But with --ignore-errors, runs may always
+		// have failures, and the extra files would block all deletions.
+		asked := last.Status == StatusHeld || (m.Spec.IgnoreErrors && ev.Run == 0)
+		if asked && last.Cursor.Findings.Unclaimed > 0 {
+			m.Extras = plan.ExtrasKept
+		}
 	}
 	if ev.Run == 0 {
 		seen = append(seen, m.Inherited.Warning)
@@ -206,8 +199,8 @@ func (m *machine) acknowledge(ev Acknowledge) {
 		m.Acknowledged.At = m.Now.UTC()
 	}
 	for _, warning := range seen {
-		if warning != nil && !slices.Contains(m.Acknowledged.Warnings, warningKind(warning)) {
-			m.Acknowledged.Warnings = append(slices.Clip(m.Acknowledged.Warnings), warningKind(warning))
+		if warning != nil && !slices.Contains(m.Acknowledged.Warnings, string(warning.Code)) {
+			m.Acknowledged.Warnings = append(slices.Clip(m.Acknowledged.Warnings), string(warning.Code))
 		}
 	}
 }

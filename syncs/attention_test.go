@@ -203,12 +203,3 @@ func TestTasksReportAWarningUntilItIsSeen(t *testing.T) {
 		w.apply(syncs.Acknowledge{})
 	}
 }
-
-func TestMissingPathsOfUnreadListNeedAttention(t *testing.T) {
-	state := syncs.State{Spec: plan.Spec{LongList: plan.ListRef{Name: "unread", Paths: 5000}}}
-	run := syncs.Run{Number: 1, Status: syncs.StatusSucceeded}
-	run.Counts.Done[plan.Vanished].Files = 3
-	if got := state.Attention(&run, time.Time{}); got == nil || got.Code != errcode.ListedMissing {
-		t.Errorf("the attention is %v, want %s", got, errcode.ListedMissing)
-	}
-}

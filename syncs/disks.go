@@ -138,6 +138,8 @@ func (s *State) switchIndex(uuid string) {
 	if i := s.otherIndexFor(uuid); i >= 0 {
 		s.Index = others[i].Index
 		others = slices.Delete(others, i, i+1)
+	} else if uuid != "" && s.IndexDisk != "" { // no index describes this disk
+		s.Extras = plan.ExtrasUnknown
 	}
 	if len(left.Index) > 0 {
 		others = slices.Insert(others, 0, left)

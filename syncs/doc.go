@@ -35,7 +35,7 @@
 // and finishes as incomplete. It fails on an error that affects all files, such as a full or unmounted destination. When
 // it finishes, it creates an event for the sync's webhook or command, called the recipient.
 //
-// A run without failures is also incomplete if it falls short of the request, for example if none of the listed paths
+// A run without failures is also incomplete if it falls short of the request, for example if a listed path does not
 // exist. A failed, incomplete or held run needs attention until it is acknowledged or a later run examines everything
 // again. So does a completed run with certain warnings, such as skipped symlinks.
 //

@@ -29,6 +29,8 @@ type (
 		Pass
 		Plan  int64
 		Index plan.Table
+		// Extras is [State.Extras] for Index.
+		Extras plan.Extras
 		// Apart is true if a move's source and destination are already known to be different folders; see
 		// [State.Apart]. Emptied is true if earlier runs may have moved all source files.
 		Apart, Emptied bool

@@ -34,7 +34,7 @@ var identityFields = map[string]func(*plan.Spec){
 var optionFields = map[string]string{
 	"": "Name Compare IfExists Delete MaxDelete BackupDir Perms StableFor DryRun Checksums LongList Every Cron ExpectEvery Task Notifications Binding Submission",
 	"Options.": `KeepRuns Update EmptyDirs BackupSuffix DeleteExcluded IgnoreErrors SkipArchived SortFirst AnyIndex ArchiveDir
-		RemoveSourceDirs Outbox RequireListed`,
+		RemoveSourceDirs Outbox`,
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
 		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentDelayed ParentScheduled Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group

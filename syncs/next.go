@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"godwit/syncs/plan"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -32,6 +33,11 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	}
 	if reason == plan.EmptySource && spec.Filter.Restricts() {
 		reason = "no source files match the filter"
+	}
+	if n := run.Cursor.Findings.Unclaimed; n > 0 && decision != plan.Refused {
+		decision = plan.Held
+		reason = strings.TrimPrefix(reason+"; "+plan.UnclaimedReason(namespace.Plain(spec.Name), n), "; ")
+		advice = "fix the errors"
 	}
 	if decision == plan.Refused && !spec.IgnoreErrors {
 		reason += "; fix the errors, or pass --ignore-errors to delete anyway"

@@ -45,6 +45,7 @@ func (m *machine) followRemotes(r plan.Remotes) bool {
 	}
 	if !previews {
 		m.Users = users
+		m.Extras = change.Extras
 	}
 	if !moved {
 		return true

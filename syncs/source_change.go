@@ -27,8 +27,10 @@ func (s *State) changeTo(spec *plan.Spec, users plan.Users) *plan.SourceChange {
 	if sourceMoved || place.OtherUser(s.Users.Source, users.Source) {
 		next.SourceMoved = true
 	}
+	next.Extras = s.Extras
 	if destinationMoved || place.OtherUser(s.Users.Destination, users.Destination) {
 		next.DestinationMoved = true
+		next.Extras = plan.ExtrasUnknown
 	}
 	next.Pending = true
 	return &next
@@ -42,10 +44,11 @@ func (s *State) Handover(spec *plan.Spec) *plan.SourceChange {
 	next.Created = s.Created
 	next.Index = s.Index
 	// Only the current index is inherited. If it describes a different backup disk, mark the destination as changed, or
-	// old files would be kept without a warning.
+	// old files would be kept without asking.
 	found := spec.Template.Disks().Destination
 	if spec.Delete == plan.DeleteOwn && found.Differs(request.Disk{MountPoint: found.MountPoint, UUID: s.IndexDisk}) {
 		next.DestinationMoved = true
+		next.Extras = plan.ExtrasUnknown
 	}
 	if last := s.Last(); last != nil {
 		next.Mounts = last.Mounts

@@ -71,8 +71,6 @@ type Run struct {
 	FolderErrorCount int64              `record:"gap_count"`
 	// IndexLost is true if planning skipped missing or corrupt index pages.
 	IndexLost bool `record:"index_lost"`
-	// DestinationMoved is true if the index was built for a different destination server, user or disk.
-	DestinationMoved bool `record:"destination_moved"`
 	// RenamedFolders counts the folders that the run moved with a single rename. The files in them have no entries of
 	// their own. Renaming lists the folders about to be renamed, with "" for the source itself.
 	RenamedFolders int64    `record:"renamed_folders"`
@@ -132,6 +130,8 @@ type State struct {
 	Past []PastRun `record:"past"`
 	// Index records the files that previous runs left in sync.
 	Index plan.Table `record:"index"`
+	// Extras specifies what --delete does with the files that are neither in the source nor in Index.
+	Extras plan.Extras `record:"extras"`
 	// IndexDisk is the UUID of the disk that Index describes, or "". OtherIndexes holds the indexes of earlier
 	// destination disks, most recent first. The slice is replaced, never modified.
 	IndexDisk    string      `record:"index_disk"`
@@ -147,8 +147,7 @@ type State struct {
 	// supersedes them.
 	Inherited    Concerns     `record:",inline"`
 	Acknowledged Acknowledged `record:",inline"`
-	// ListedFrom is the number of the earliest run whose file list included every path in the current list, or 0 if
-	// unknown.
+	// ListedFrom is the number of the earliest run whose removed files count toward the current lists, or 0 if unknown.
 	ListedFrom int64 `record:"listed_from"`
 	// NextRun is the time of the next scheduled run, or zero if there is no schedule.
 	NextRun time.Time `record:"next_run"`

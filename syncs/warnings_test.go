@@ -72,13 +72,9 @@ func TestWarnings(t *testing.T) {
 			t.Errorf("run %d: %d extra files and the warnings %q, want %d and %q", w.rules.Run, run.Cursor.Findings.Extra, got, extra, want)
 		}
 	}
-	expect(1, "--delete kept 1 file")
 	expect(1, "")
 	clear(w.destination)
 	expect(0, "destination was empty")
-	w.rules.Checksums = map[string]content.Checksum{"a": {}, "b": {}}
-	expect(0, `checksum file lists 1 file not found in the source, such as "b"`)
-	w.rules.Checksums = nil
 	w.rules.Delete = ""
 	clear(w.source)
 	expect(1, "no source files are selected")

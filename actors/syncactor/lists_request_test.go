@@ -63,7 +63,7 @@ func TestLongListIsEncodedOnlyForAnotherNode(t *testing.T) {
 				if _, err := requests.Run(in.Context(), "s", false); err != nil {
 					in.Fatal(err)
 				}
-				in.want(in.after(time.Minute), syncs.StatusSucceeded, "unlisted", "a")
+				in.want(in.after(time.Minute), syncs.StatusIncomplete, "unlisted", "a")
 			})
 		})
 	}

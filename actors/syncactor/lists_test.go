@@ -79,7 +79,7 @@ func TestLongListsOutlastARestart(t *testing.T) {
 				in.restart()
 				in.change(func() { in.stalls = "" })
 				run := in.after(5 * time.Minute)
-				in.want(run, syncs.StatusSucceeded, "unlisted", "a large")
+				in.want(run, syncs.StatusIncomplete, "unlisted", "a large")
 				if missing := run.Counts.Done[plan.Vanished].Files; missing != 600 {
 					in.Errorf("the run misses %d paths; want 600", missing)
 				}
@@ -116,10 +116,10 @@ func TestLongListOfAnIdleSync(t *testing.T) {
 		// A change of another setting keeps the list, and so does a new owner.
 		update(func(s *plan.Spec) { s.KeepRuns = 5 })
 		in.restart()
-		in.want(in.request(), syncs.StatusSucceeded, "b unlisted", "a")
+		in.want(in.request(), syncs.StatusIncomplete, "b unlisted", "a")
 
 		update(func(s *plan.Spec) { s.Filter.Files = longList("b") })
-		in.want(in.request(), syncs.StatusSucceeded, "unlisted", "a b")
+		in.want(in.request(), syncs.StatusIncomplete, "unlisted", "a b")
 		second := in.listPieces()
 		if len(second) != 1 || slices.Equal(first, second) {
 			in.Fatalf("the store had the lists %q, and has %q; want only the new one", first, second)
@@ -131,7 +131,7 @@ func TestLongListOfAnIdleSync(t *testing.T) {
 		if _, err := in.sys.Syncs().Run(in.Context(), "s", false); !errcode.Has(err, errcode.Quarantined) {
 			in.Errorf("a run without the list: %v; want a refusal", err)
 		}
-		in.want(in.after(time.Minute), syncs.StatusSucceeded, "unlisted", "a b")
+		in.want(in.after(time.Minute), syncs.StatusIncomplete, "unlisted", "a b")
 		if err := in.sys.Syncs().Delete(in.Context(), "s"); err != nil {
 			in.Error(err)
 		}
@@ -164,7 +164,7 @@ func TestRepeatedCommandRestoresItsList(t *testing.T) {
 				in.put("b")
 				in.change(func() { in.stalls = "" })
 				repeat()
-				in.want(in.after(5*time.Minute), syncs.StatusSucceeded, "unlisted", "a large b")
+				in.want(in.after(5*time.Minute), syncs.StatusIncomplete, "unlisted", "a large b")
 			})
 		})
 	}

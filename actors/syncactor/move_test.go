@@ -273,7 +273,7 @@ func TestRunOfNamedFiles(t *testing.T) {
 		f.mustSync(f.syncs.Run(f.Context(), "s", false, "z/new", "x.tmp"))
 		f.mustSync(f.syncs.Run(f.Context(), "s", false, "changed", "named gone"))
 		f.mustSync(f.syncs.Resume(f.Context(), "s"))
-		run := f.awaitRun(syncs.StatusSucceeded)
+		run := f.awaitRun(syncs.StatusIncomplete)
 		if warnings := syncs.Warnings(&f.settings, run); len(warnings) != 1 || !strings.Contains(warnings[0], "x.tmp") {
 			f.Errorf("the warnings are %q", warnings)
 		}

@@ -48,6 +48,7 @@ func listingPolicy(spec *plan.Spec) retry.Policy {
 func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any)) *errcode.Error {
 	ctx = stepContext(ctx, &c.Pass)
 	rules := c.Rules()
+	rules.Extras = c.Extras
 	after := c.Run.Cursor.After
 	syncer, err := w.cfg.NewSyncer(c.Spec, rules)
 	if err != nil {
@@ -67,6 +68,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	progress := syncs.PagePlanned{Plan: c.Plan, Table: c.Run.Table}
 	lost := func(err error) {
 		progress.IndexLost = true
+		rules.Extras = plan.ExtrasUnknown
 		w.warn(ctx, "file index page is missing; its files will be compared from scratch", backend.StoreError(err))
 	}
 	pageBegan := time.Now()

@@ -504,6 +504,13 @@ func (c *modelCase) execute(dry bool, steps int64) syncs.Run {
 	for approved := false; err == nil; state, err = sys.Syncs().Get(ctx, "s") {
 		run := state.Numbered(number)
 		switch {
+		case run.Status == syncs.StatusHeld && run.Cursor.Findings.Unclaimed > 0: // the user keeps the foreign files
+			if _, err = sys.Syncs().Acknowledge(ctx, "s", number); err == nil {
+				state, err = sys.Syncs().Create(ctx, c.settings(dry), true, true)
+			}
+			if err == nil {
+				number = state.Requested().Number
+			}
 		case run.Status == syncs.StatusHeld && !approved && !c.faults.unmounts:
 			approved = true
 			if state, err = sys.Syncs().Approve(ctx, "s", number); err == nil {

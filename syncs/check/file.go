@@ -61,7 +61,7 @@ func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *f
 		Source: c.source.Comparable(file.Path, new(*file.Version), openSource),
 		Copy:   c.destination.Comparable(file.Path, new(*file.Replaced), openCopy),
 	}
-	if !c.rules.MayHide(file.Path) {
+	if c.rules.Compare == plan.CompareVersion && !c.rules.MayHide(file.Path) {
 		comparison.Now = c.rules.Started // allows a match by modification time
 	}
 	if c.rules.Compare == plan.CompareChecksum || file.Version.Size < 0 || file.Replaced.Size < 0 {

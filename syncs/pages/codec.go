@@ -71,11 +71,9 @@ func EntriesProto(entries []plan.Entry) *recordpb.Page {
 			Unrecorded:  e.Unrecorded,
 			Variant:     uint32(e.Variant),
 
+			Unclaimed:     e.Unclaimed,
+			ListedSize:    e.ListedSize,
 			ComparedBytes: e.ComparedBytes,
-		}
-		if c := e.SizeCheck; c != nil {
-			p.ListedSize = &c.Listed
-			p.SizeContradicted = c.Contradicted
 		}
 		if s := e.Observation; s != nil {
 			p.Sighted = versionProto(&s.Version)
@@ -132,10 +130,9 @@ func EntriesOf(page *recordpb.Page) ([]plan.Entry, error) {
 			Opened:         p.GetOpened(),
 			Unrecorded:     p.GetUnrecorded(),
 			Variant:        uint8(p.GetVariant()),
+			Unclaimed:      p.GetUnclaimed(),
+			ListedSize:     p.ListedSize,
 			ComparedBytes:  p.GetComparedBytes(),
-		}
-		if p.ListedSize != nil {
-			e.SizeCheck = &plan.SizeCheck{Listed: p.GetListedSize(), Contradicted: p.GetSizeContradicted()}
 		}
 		if p.GetSighted() != nil {
 			e.Observation = &plan.Observation{Version: versionOf(p.GetSighted()), Since: time.Unix(0, p.GetSightedSince()).UTC()}

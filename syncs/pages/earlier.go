@@ -93,7 +93,6 @@ func merge(earlier, later iter.Seq2[[]plan.Entry, error]) iter.Seq2[plan.Entry, 
 				if e.Outcome == plan.Unchanged && e.Action == plan.NoAction {
 					e = a[0]
 					e.Removed = e.Removed || b[0].Removed
-					e.Err = b[0].Err
 				}
 				a = a[1:]
 				b = b[1:]

@@ -10,17 +10,6 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func TestReportWithEarlierKeepsAWarning(t *testing.T) {
-	ctx := t.Context()
-	s, _ := inMemory(t)
-	warned := synced("a", 2)
-	warned.Err = errcode.Errorf(errcode.SizeMismatch, "cause")
-	run := &syncs.Run{Number: 3, Table: tableOf(ctx, s, 3, warned), Earlier: syncs.EarlierRun{Number: 2, Table: tableOf(ctx, s, 2, synced("a", 2))}}
-	if got := must(collect(s.ReportWithEarlier(ctx, run, nil))); got[0].Outcome != plan.New || got[0].Err == nil {
-		t.Errorf("got %+v, want a new file with the warning", got[0])
-	}
-}
-
 func TestReportWithEarlier(t *testing.T) {
 	ctx := t.Context()
 	s, _ := inMemory(t)

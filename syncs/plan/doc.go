@@ -31,7 +31,8 @@
 // content. An identical file that is not in the index is adopted.
 //
 // With --delete, a mirror deletes its own unmodified copies of files that are gone from the source; --delete=all deletes
-// other files too. Without --ignore-errors, nothing is deleted if a listing was incomplete or a file failed, unless that
+// other files too. Without an index, those files require approval; see [Extras].
+// Without --ignore-errors, nothing is deleted if a listing was incomplete or a file failed, unless that
 // file is blocked until a deletion. Deletions require approval if the source is empty or they exceed the limit (by
 // default both 100 files and 10%); see [Deletions].
 //

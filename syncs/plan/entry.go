@@ -95,6 +95,8 @@ type Entry struct {
 	Synced *Synced
 	// Differed is set if the destination may differ from the source even though their size and modification time match.
 	Differed bool
+	// Unclaimed is set if a run without an index found the file only at the destination; see [Extras].
+	Unclaimed bool
 
 	// Action is the pending action. Source and Destination are the listed versions, or nil for a
 	// missing file.
@@ -105,11 +107,10 @@ type Entry struct {
 	// not tied to a particular run.
 	Outcome Outcome
 	Run     int64
-	// Err explains why the file failed or was skipped. For a file that was copied successfully, it may hold a size mismatch
-	// warning.
+	// Err explains why the file failed or was skipped.
 	Err *errcode.Error
-	// SizeCheck is non-nil until a download confirms the file size shown in the server's listing.
-	SizeCheck *SizeCheck
+	// ListedSize is the size that a web server listed. It is nil once a download has confirmed it.
+	ListedSize *int64
 	// ComparedBytes is the number of bytes downloaded to compare the files.
 	ComparedBytes int64
 
@@ -239,6 +240,7 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	e.Outcome = outcome
 	e.Synced = synced
 	e.Differed = false
+	e.Unclaimed = false
 	e.Opened = false
 	e.Unrecorded = false
 	e.Variant = 0
@@ -301,8 +303,8 @@ type Counts struct {
 	// Withheld counts the marker files that are waiting to be copied. Unpaired counts the files that have no marker
 	// file, and the marker files that cover no files.
 	Withheld, Unpaired int64
-	// Outdated counts the files that changed or disappeared after being listed. SizeMismatches counts the size mismatch warnings.
-	Outdated, SizeMismatches int64
+	// Outdated counts the files that changed or disappeared after being listed.
+	Outdated int64
 	// ComparedBytes is the number of bytes downloaded to compare files.
 	ComparedBytes int64
 }
@@ -337,7 +339,9 @@ func (c *Counts) Count(e *Entry, run int64) {
 	}
 	c.countMove(e, run)
 	if e.Run == run {
-		c.countOutdated(e)
+		if e.isOutdated() {
+			c.Outdated++
+		}
 		c.ComparedBytes += e.ComparedBytes
 	}
 	if e.isWaitingDoneFile() {
@@ -397,7 +401,6 @@ func (c *Counts) addTimes(n int64, o *Counts) {
 	c.UnremovedBytes += n * o.UnremovedBytes
 	c.Misnamed += n * o.Misnamed
 	c.Outdated += n * o.Outdated
-	c.SizeMismatches += n * o.SizeMismatches
 	c.ComparedBytes += n * o.ComparedBytes
 }
 

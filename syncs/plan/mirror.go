@@ -97,7 +97,7 @@ func (r *Rules) metadataMatches(s, d *content.Version) bool {
 	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
 		return false
 	}
-	return evidence.TimeShowsCopy(s, d, r.Started)
+	return !r.IgnoresTimes && evidence.TimeShowsCopy(s, d, r.Started)
 }
 
 func (r *Rules) decideTracked(e *Entry) {
@@ -128,7 +128,8 @@ func (r *Rules) decideTracked(e *Entry) {
 
 func (mirror) decideAbsent(r *Rules, e *Entry) {
 	d := e.Destination
-	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
+	mayBeOwn := e.Synced != nil || e.Unclaimed || r.Extras == ExtrasUnknown
+	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && mayBeOwn)
 	changed := d != nil && e.Synced != nil && d.Comparable() && !r.destinationUnchanged(e)
 	if d == nil || changed {
 		e.Synced = nil // the file was removed or overwritten by someone else
@@ -143,6 +144,7 @@ func (mirror) decideAbsent(r *Rules, e *Entry) {
 	default:
 		e.Action = Delete
 		e.Outcome = Deleted
+		e.Unclaimed = r.Delete == DeleteOwn && e.Synced == nil
 	}
 }
 
@@ -199,7 +201,7 @@ func (e *Entry) withSourceModTime() *content.Version {
 }
 
 func (mirror) canReuseEntry(last, e *Entry) bool {
-	return e.Action == NoAction && e.Outcome == Unchanged && last.Synced == e.Synced && last.IsInSync() && last.SizeCheck == nil
+	return e.Action == NoAction && e.Outcome == Unchanged && last.Synced == e.Synced && last.IsInSync() && last.ListedSize == nil
 }
 
 func (mirror) errDiffers() *errcode.Error {

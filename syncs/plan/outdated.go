@@ -2,12 +2,15 @@ package plan
 
 import (
 	"strings"
+	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
-// This file detects stale listings, such as a cached index page that shows deleted files or old sizes.
+// This file detects stale listings, such as a cached index page that shows deleted files or old sizes, and mirrors
+// that send an older file than the listing shows.
 
 // MayListAgain reports whether it is safe to repeat the sync immediately. It returns false if a repeat could make a
 // frequently changing file fail or overwrite its own backup, or would upload every file again.
@@ -16,55 +19,47 @@ func (s *Spec) MayListAgain() bool {
 	return !s.DeliversOnce() && s.IfExists != request.IfExistsFail && !overwritesBackups && !s.Rewrites()
 }
 
-// SizeCheck holds the file size shown in a web server's listing until a download confirms it. It is immutable.
-type SizeCheck struct {
-	Listed int64
-	// Contradicted is set if the download had a different size than the listing.
-	Contradicted bool
-}
-
-func (r *Rules) planSizeCheck(e, last *Entry) {
+// noteListedSize records the size that a web server listed for a file that is about to be requested.
+func (r *Rules) noteListedSize(e *Entry) {
 	mayBeCached := r.SourceScheme.OverHTTP() && !r.SourceScheme.HasBuckets()
-	if !mayBeCached || r.DeliversOnce() || e.Action == NoAction || e.Source.Size < 0 {
-		return
-	}
-	e.SizeCheck = &SizeCheck{Listed: e.Source.Size}
-	if last != nil && last.SizeCheck != nil && last.SizeCheck.Listed == e.Source.Size {
-		e.SizeCheck = last.SizeCheck
+	if mayBeCached && !r.DeliversOnce() && e.Action != NoAction && e.Source.Size >= 0 {
+		e.ListedSize = new(e.Source.Size)
 	}
 }
 
-// CheckSize records a warning in e if the listing or the downloaded file appears to be stale. The was parameter is the
-// previously synced state, or nil.
-func (r *Rules) CheckSize(e *Entry, was *Synced) {
-	check := e.SizeCheck
-	if check == nil || !e.IsInSync() {
-		return
-	}
-	sent := &e.Synced.Source
-	if sent.Size == check.Listed {
-		e.SizeCheck = nil
-		return
-	}
-	e.SizeCheck = &SizeCheck{Listed: check.Listed, Contradicted: true}
-	// One mismatch may just mean that the file changed after it was listed. The same mismatch twice means that a cache is stale.
-	repeated := check.Contradicted && was != nil && was.Source.Size == sent.Size
-	// If the file is older than the previous copy, the server probably redirected to an outdated mirror.
-	reverted := was != nil && !sent.ModTime.IsZero() && was.Source.NewerThan(sent)
-	// If the sync cannot be repeated with a fresh listing, judge by the size alone. A file that is larger than listed
-	// was probably appended to, but a smaller one is probably wrong.
-	unexplained := !r.MayListAgain && sent.Size < check.Listed
-	if repeated || reverted || unexplained {
-		e.Err = errcode.Errorf(errcode.SizeMismatch, "size mismatch: server listed %d bytes but sent %d", check.Listed, sent.Size)
+// ConfirmListedSize clears the listed size of a finished entry if the server sent that size.
+func (e *Entry) ConfirmListedSize() {
+	if e.ListedSize != nil && e.IsInSync() && e.Synced.Source.Size == *e.ListedSize {
+		e.ListedSize = nil
 	}
 }
 
-func (c *Counts) countOutdated(e *Entry) {
-	contradicted := e.IsInSync() && e.SizeCheck != nil
-	switch {
-	case contradicted && e.Err != nil:
-		c.SizeMismatches++
-	case contradicted, e.Outcome == Vanished:
-		c.Outdated++
+// isOutdated reports whether the file changed or disappeared after it was listed.
+func (e *Entry) isOutdated() bool {
+	return e.Outcome == Vanished || (e.IsInSync() && e.ListedSize != nil)
+}
+
+// maxZoneOffset is how far the local time on an index page can be ahead of UTC.
+const maxZoneOffset = 14 * time.Hour
+
+// CheckCurrent returns an error if a web server sent an older version of a file than it listed, as a redirector does
+// when it picks an outdated mirror. was is the state of the existing copy, or nil. A newer file behind a cached index
+// page passes, and so does a server that went back to an older file and lists it. See TestOutdatedMirror.
+func CheckCurrent(listed, sent *content.Version, was *Synced) error {
+	if sent.ModTime.IsZero() || sent.Size < 0 || sent.Size == listed.Size {
+		return nil
 	}
+	olderThanCopy := was != nil && was.Source.NewerThan(sent)
+	olderInAnyZone := listed.ModTime.Sub(sent.ModTime) > maxZoneOffset
+	// On a server east of Greenwich, a log that grew after it was listed also looks older than its listing.
+	mayHaveGrown := sent.Size > listed.Size && (was == nil || sent.NewerThan(&was.Source))
+	outdated := olderThanCopy || olderInAnyZone || (listed.NewerThan(sent) && !mayHaveGrown)
+	if listed.Size < 0 { // the page shows a rounded size, so only the times are evidence
+		outdated = olderThanCopy && olderInAnyZone
+	}
+	if !outdated {
+		return nil
+	}
+	return errcode.Errorf(errcode.SourceChanged, "server sent an outdated file (%d bytes, modified %s) that does not match its listing; "+
+		"try again later, or use another mirror", sent.Size, sent.ModTime.UTC().Format(time.RFC3339))
 }

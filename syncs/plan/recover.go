@@ -63,13 +63,14 @@ func (r *Rules) carryOver(last *Entry) (e Entry, keep bool) {
 		return e, false
 	}
 	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.destinationDiffered(), Observation: last.Observation, FilesDelivered: last.mayHaveDeliveredFiles()}
+	e.Unclaimed = r.isUnclaimed(last)
 	r.inheritFailure(&e, last)
 	if (r.DeliversOnce() || r.Partial) && r.policy().attempted(r, last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
 		e.Unrecorded = last.writeMayHaveSucceeded()
 	}
-	return e, e.Synced != nil || e.Differed || e.Observation != nil || e.Source != nil || e.FilesDelivered || e.FailedEarlier
+	return e, e.hasHistory() || e.Observation != nil || e.Source != nil || e.FilesDelivered
 }
 
 // resembles reports whether two versions match, comparing times at the lower of their precisions.

@@ -17,7 +17,7 @@ type Comparison string
 
 // Comparison values.
 const (
-	// CompareVersion, the default, compares each file's size, modification time and ETag with those from the last sync.
+	// CompareVersion, the default of a sync, compares each file's size, modification time and ETag with those from the last sync.
 	CompareVersion Comparison = "VERSION"
 	// CompareChecksum always compares the content of files of equal size.
 	CompareChecksum Comparison = "CHECKSUM"
@@ -81,13 +81,14 @@ type Rules struct {
 	Filter      filter.Selection
 	Compare     Comparison
 	CompareMode CompareMode
+	// IgnoresTimes keeps a file from being adopted only because it has the size and modification time of its source.
+	IgnoresTimes bool
 	// Rewrites forces unchanged files to be copied, to update their metadata.
 	Rewrites bool
-	// MayListAgain allows repeating the sync if the source listing is stale.
-	MayListAgain bool
 	// IfExists specifies what to do if a destination file differs from its source. The zero value overwrites it.
 	IfExists request.IfExists
 	Delete   DeleteMode
+	Extras   Extras
 	Links    LinkMode
 	// Backups keeps replaced and deleted files. BackupsInPlace is set if they stay in the same folder, with a
 	// suffix.
@@ -133,6 +134,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	if last != nil {
 		e.Synced = r.policy().usableState(last.Synced)
 		e.Differed = destination != nil && last.destinationDiffered()
+		e.Unclaimed = source == nil && destination != nil && r.isUnclaimed(last)
 		e.Observation = last.Observation
 		e.FilesDelivered = source != nil && last.mayHaveDeliveredFiles()
 		r.inheritFailure(&e, last)
@@ -153,19 +155,31 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.ignore()
 	case source == nil:
 		r.policy().decideAbsent(r, &e)
-		if e.Outcome == Ignored && (r.Partial || r.Filter.Lists(path)) {
-			e.setLastingOutcome(Vanished) // the path is in the user's file list
+		switch named := r.Partial || r.Filter.Lists(path); {
+		case !named, e.Outcome != Ignored, r.IsFeed() && e.Synced != nil:
+		case r.Delete != "" && last.wasDeleted(): // the same list of changes is applied again
+			return *last, true
+		default:
+			e.setLastingOutcome(Vanished)
 		}
 	default:
 		r.decide(&e, false)
-		r.planSizeCheck(&e, last)
+		r.noteListedSize(&e)
 		r.protectLaterChanges(&e, last)
 	}
 	// The file is unchanged, so reuse the old entry to avoid rewriting the stored state. See TestChangeRewritesOnlyItsPage.
 	if last != nil && r.policy().canReuseEntry(last, &e) {
 		return *last, true
 	}
-	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.FailedEarlier
+	return e, e.Action != NoAction || e.Outcome != Ignored || e.hasHistory()
+}
+
+// wasDeleted reports whether a run deleted the file. e may be nil.
+func (e *Entry) wasDeleted() bool { return e != nil && e.Action == NoAction && e.Outcome == Deleted }
+
+// hasHistory reports whether e records something that later runs need, even if this run ignores the file.
+func (e *Entry) hasHistory() bool {
+	return e.Synced != nil || e.Differed || e.FailedEarlier || e.Unclaimed
 }
 
 // Writes reports whether the sync would copy the file if the destination were empty.

@@ -23,6 +23,8 @@ type SourceChange struct {
 	Created     time.Time `record:"predecessor_created"`
 	Index       Table     `record:"index"`
 	Mounts      []string  `record:"mounts"`
+	// Extras is the state of the extra files for the index that the sync continues with.
+	Extras Extras `record:"extras"`
 	// PredecessorCanceled is set if the replaced sync was still running and had to be canceled.
 	PredecessorCanceled bool `record:"predecessor_canceled"`
 	// Files is the number of files synced before the source changed. Limit is how many files a run may delete without

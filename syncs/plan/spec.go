@@ -116,9 +116,6 @@ type Options struct {
 	Outbox bool `option:"outbox"`
 	// DoneFile is the name pattern of the files, such as _SUCCESS, that mark other files as ready to copy. It may be empty.
 	DoneFile string `option:"done_file"`
-	// RequireListed makes it an error if any path in the file list is missing. By default, it is an error only if all
-	// of them are.
-	RequireListed bool `option:"require_listed"`
 }
 
 // CheckName validates a sync name.
@@ -145,13 +142,23 @@ func (s *Spec) OneOff() bool {
 	return generatedName().MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
 }
 
-func (s *Spec) compareMode() CompareMode {
-	// A generated name starts with the command that created the sync, as in "cp-...".
+// isCommand reports whether s is a one-off sync of one of the commands. Its name then starts with the command, as in "cp-...".
+func (s *Spec) isCommand(commands ...string) bool {
 	command, _, _ := strings.Cut(namespace.Plain(s.Name), "-")
+	return s.OneOff() && slices.Contains(commands, command)
+}
+
+// ignoresTimes reports whether s is a folder copy with the default comparison. A sync reads a file again once its time
+// changes, but a copy has no later run that could correct a wrong guess.
+func (s *Spec) ignoresTimes() bool {
+	return s.Compare == "" && s.IfExists == request.IfExistsFail && s.isCommand("cp", "copy")
+}
+
+func (s *Spec) compareMode() CompareMode {
 	switch {
 	case s.DeliversOnce(), s.IfExists == request.IfExistsSkip, s.IfExists == request.IfExistsFail:
 		return CompareOrFail
-	case s.OneOff() && (command == "cp" || command == "get"):
+	case s.isCommand("cp", "get"):
 		return CompareOrOverwrite
 	}
 	return CompareIfCheaper
@@ -210,8 +217,8 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Filter:            s.Selection(),
 		Compare:           s.Compare,
 		CompareMode:       s.compareMode(),
+		IgnoresTimes:      s.ignoresTimes(),
 		Rewrites:          s.Rewrites(),
-		MayListAgain:      s.MayListAgain(),
 		IfExists:          s.IfExists,
 		Delete:            s.Delete,
 		Backups:           s.BackupSuffix != "" || s.BackupDir != "",
@@ -390,13 +397,15 @@ func normalizeModes(s *Spec) *errcode.Error {
 	if mayDeleteSource(s) {
 		return errcode.Invalid(errcode.DestInvalid, "delete", "destination may contain the source if both endpoints refer to the same server; use --delete instead of --delete=all")
 	}
-	s.Compare = cmp.Or(s.Compare, CompareVersion)
+	if !s.ignoresTimes() {
+		s.Compare = cmp.Or(s.Compare, CompareVersion)
+	}
 	s.IfExists = cmp.Or(s.IfExists, request.IfExistsOverwrite)
 	source := s.Template.Source.Scheme()
 	destination := s.Template.Destination.Scheme()
 	bothLocal := source.IsLocal() && destination.IsLocal()
 	switch {
-	case !slices.Contains([]Comparison{CompareVersion, CompareChecksum, CompareSize}, s.Compare):
+	case !slices.Contains([]Comparison{"", CompareVersion, CompareChecksum, CompareSize}, s.Compare):
 		return errcode.Invalid(errcode.Enum, "compare", "comparison must be VERSION, CHECKSUM or SIZE")
 	case !slices.Contains([]request.IfExists{request.IfExistsOverwrite, request.IfExistsSkip, request.IfExistsFail}, s.IfExists):
 		return errcode.Invalid(errcode.Enum, "if_exists", "if-exists policy must be OVERWRITE, SKIP or FAIL")

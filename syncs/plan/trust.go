@@ -49,6 +49,9 @@ func (e TrustLevel) includes(v *content.Version) bool {
 // always kept, because it shows whether the sync wrote the file.
 func (t Trust) Apply(entries []Entry) (own []Entry) {
 	for _, e := range entries {
+		if e.Unclaimed {
+			own = append(own, Entry{Path: e.Path, Unclaimed: true})
+		}
 		if e.Synced == nil || e.Removed {
 			continue
 		}

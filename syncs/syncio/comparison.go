@@ -131,7 +131,8 @@ func md5Of(v *content.Version) content.Checksum {
 // rewritten within the same second. A file that --compare size accepted from a listing alone counts as never compared.
 func (v *verifier) acceptTimes(e *plan.Entry, c *comparison) {
 	uncompared := e.Synced == nil || (e.Synced.Source.Coarse() && !e.Synced.HasCRC64)
-	if uncompared && !v.attempt.maybeWritten && !e.Differed && !v.rules.MayHide(e.Path) {
+	mayMislead := v.attempt.maybeWritten || e.Differed || v.rules.MayHide(e.Path)
+	if uncompared && !mayMislead && !v.rules.IgnoresTimes {
 		c.Now = v.rules.Started
 	}
 }

@@ -100,7 +100,7 @@ func (s *Syncer) execute(
 	work.Done = func(it *filework.Item, failure *errcode.Error) {
 		one := all[it.Index]
 		result := s.result(one.entry, one.attempt.listed, failure)
-		s.rules.CheckSize(&result, entries[one.index].Synced)
+		result.ConfirmListedSize()
 		entries[one.index] = result
 		report := hooks.Done
 		if result.Action != plan.NoAction {

@@ -37,12 +37,11 @@ func (r *reader) openSource(ctx context.Context, e *plan.Entry) (*filetree.File,
 	if err != nil {
 		return nil, err
 	}
-	noteEncoding(e, f.Info())
 	f.Declared = r.spec.Checksums[e.Path]
 	if r.transferred != nil {
 		f.Transferred = func(n int) error { return filework.Stop(r.transferred(ctx, n)) }
 	}
-	if err := r.expected(e).Check(ctx, f); err != nil {
+	if err := cmp.Or(r.expected(e).Check(ctx, f), r.checkCurrent(e, f.Info())); err != nil {
 		f.Close()
 		return nil, err
 	}

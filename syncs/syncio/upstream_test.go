@@ -18,8 +18,8 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/request"
 )
 
 // upstream is a web server with the file "a" and an index page like that of nginx.
@@ -28,7 +28,9 @@ type upstream struct {
 	modified time.Time
 	// listed is the size in the index page; "" for the true one.
 	listed string
-	tag    func(*upstream) string
+	// lag is how much later the time in the index page is.
+	lag time.Duration
+	tag func(*upstream) string
 	// mirror is the address that requests for the file are redirected to, or "".
 	mirror     string
 	compressed bool
@@ -54,7 +56,7 @@ func newUpstream(t *testing.T) (*upstream, *pair) {
 func (u *upstream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == "/" {
 		fmt.Fprintf(w, "<html><title>Index of /</title><body><pre><a href=\"a\">a</a>  %s  %s\n</pre></body></html>",
-			u.modified.UTC().Format("02-Jan-2006 15:04"), cmp.Or(u.listed, fmt.Sprint(len(u.content))))
+			u.modified.Add(u.lag).UTC().Format("02-Jan-2006 15:04"), cmp.Or(u.listed, fmt.Sprint(len(u.content))))
 		return
 	}
 	if u.mirror != "" && r.Host != u.mirror {
@@ -102,54 +104,60 @@ func (p *pair) counted() (counts plan.Counts) {
 	return counts
 }
 
-func TestListedSizeIsChecked(t *testing.T) {
-	// A step is a run, with what the server lists and sends.
-	type step struct {
-		listed, content string
-		later           time.Duration
-		want            string
-	}
-	const silent, again, attention = "silent", "list again", "attention"
-	gzipSize := fmt.Sprint(len(gzipped("one")))
+func TestOutdatedMirror(t *testing.T) {
+	const silent, again, refused = "silent", "list again", "refused"
+	const day = 24 * time.Hour
 	for name, c := range map[string]struct {
-		steps      []step
-		compressed bool
-		compare    plan.Comparison
-		ifExists   request.IfExists
+		// The copy has "three", unless the file is new. The server then sends content, which is later by some time.
+		isNew           bool
+		listed, content string
+		later, lag      time.Duration
+		compressed      bool
+		want            string
 	}{
-		"stale copy":          {steps: []step{{"3", "one", 0, silent}, {"5", "one", 0, again}, {"5", "one", 0, attention}, {"5", "one", 0, attention}, {"5", "three", time.Hour, silent}}},
-		"stale new file":      {steps: []step{{"5", "one", 0, again}, {"5", "one", 0, attention}}},
-		"stale index":         {steps: []step{{"3", "three", 0, again}, {"3", "three", 0, attention}, {"5", "three", 0, silent}}},
-		"stale by size":       {steps: []step{{"3", "one", 0, silent}, {"5", "one", 0, again}, {"5", "one", 0, attention}}, compare: plan.CompareSize},
-		"lagging mirror":      {steps: []step{{"5", "three", 0, silent}, {"5", "one", -time.Hour, attention}}},
-		"stale without a run": {steps: []step{{"5", "one", 0, attention}}, ifExists: request.IfExistsFail},
+		"older than the copy":  {listed: "7", content: "one", later: -time.Hour, lag: 2 * time.Hour, want: refused},
+		"the same as the copy": {listed: "3", content: "three", lag: time.Hour, want: refused},
+		"partly updated":       {listed: "7", content: "four", later: time.Hour, lag: time.Hour, want: refused},
+		"new and smaller":      {isNew: true, listed: "5", content: "one", lag: time.Hour, want: refused},
+		"new and much older":   {isNew: true, listed: "1", content: "one", lag: day, want: refused},
+		"rounded and older":    {listed: "1K", content: "one", later: -day, lag: 2 * day, want: refused},
+		"large":                {isNew: true, listed: fmt.Sprint(2 * plan.LargeFile), content: "one", lag: day, want: refused},
 
-		"growing":               {steps: []step{{"1", "ab", 0, again}, {"3", "abcd", time.Hour, again}, {"5", "abcdef", time.Hour, again}}},
-		"growing, cached index": {steps: []step{{"1", "ab", 0, again}, {"1", "abcd", time.Hour, again}}},
-		"growing without a run": {steps: []step{{"1", "ab", 0, again}}, ifExists: request.IfExistsFail},
-		"replaced":              {steps: []step{{"5", "one", 0, again}, {"3", "one", 0, silent}}},
-		"mirror catches up":     {steps: []step{{"5", "one", 0, again}, {"5", "three", time.Hour, silent}}},
-		"rolled back":           {steps: []step{{"5", "three", 0, silent}, {"3", "one", -time.Hour, silent}}},
-		"rounded":               {steps: []step{{"1K", "one", 0, silent}, {"1K", "one", 0, silent}}},
-		"compressed":            {steps: []step{{gzipSize, "one", 0, silent}, {gzipSize, "one", 0, silent}}, compressed: true},
+		"cached index":            {listed: "5", content: "one", later: time.Hour, lag: -time.Hour, want: again},
+		"growing":                 {listed: "6", content: "seventy", later: time.Hour, want: again},
+		"growing in another zone": {listed: "6", content: "seventy", later: time.Hour, lag: 9 * time.Hour, want: again},
+		"another zone":            {content: "one", later: time.Hour, lag: 9 * time.Hour, want: silent},
+		"rolled back":             {content: "one", later: -day, want: silent},
+		"rounded and rolled back": {listed: "1K", content: "one", later: -day, lag: 9 * time.Hour, want: silent},
+		"compressed":              {listed: fmt.Sprint(len(gzipped("one"))), content: "one", later: time.Hour, lag: day, compressed: true, want: silent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			u, p := newUpstream(t)
+			p.spec.Template.Retries = 0
+			before := map[string]string{}
+			if !c.isNew {
+				u.content = "three"
+				before["a"] = u.content
+				p.run("a=new")
+			}
+			u.listed = c.listed
+			u.lag = c.lag
 			u.compressed = c.compressed
-			p.spec.Compare = c.compare
-			p.spec.IfExists = c.ifExists
-			for i, s := range c.steps {
-				u.listed = s.listed
-				u.publish(s.content, s.later)
-				got := silent
-				if counts := p.counted(); counts.SizeMismatches > 0 {
-					got = attention
-				} else if counts.Outdated > 0 {
-					got = again
+			u.publish(c.content, c.later)
+			if c.want == refused {
+				entries := p.plan()
+				must(t, p.Apply(t.Context(), entries, syncio.Hooks{}))
+				if e := entries[0]; e.Outcome != plan.Failed || e.Err.Code != errcode.SourceChanged {
+					t.Errorf("the entry is %+v, want the error %s", e, errcode.SourceChanged)
 				}
-				if got != s.want {
-					t.Errorf("run %d: %s, want %s", i+1, got, s.want)
-				}
+				p.to.expect(before)
+				return
+			}
+			if outdated := p.counted().Outdated > 0; outdated != (c.want == again) {
+				t.Errorf("outdated listing: %t, want the result %q", outdated, c.want)
+			}
+			if !c.compressed {
+				p.to.expect(map[string]string{"a": c.content})
 			}
 		})
 	}
@@ -165,8 +173,8 @@ func TestListedSizeOfALargeFileIsChecked(t *testing.T) {
 	must(t, p.Finish(t.Context(), &p.index[0], backend.Info{Size: plan.LargeFile + 1}))
 	var first plan.Counts
 	first.Count(&p.index[0], p.number)
-	if second := p.counted(); first.Outdated != 1 || second.SizeMismatches != 1 {
-		t.Errorf("the runs count %+v and %+v; want an outdated listing, and then a mismatch", first, second)
+	if first.Outdated != 1 {
+		t.Errorf("the run counts %+v, want an outdated listing", first)
 	}
 }
 

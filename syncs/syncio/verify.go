@@ -32,7 +32,9 @@ func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 		if err != nil {
 			return v.reader.sourceFailed(ctx, e, err)
 		}
-		noteEncoding(e, info)
+		if err := v.reader.checkCurrent(e, info); err != nil {
+			return err
+		}
 		source = new(v.source.Refined(source, info))
 		if was := e.Synced; was != nil && !v.rules.DeliversOnce() && v.source.MayBeOtherMirror(&was.Source, info) &&
 			was.Source.Size == source.Size && evidence.TimeShowsCopy(&was.Source, source, v.rules.Started) {

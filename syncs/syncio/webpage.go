@@ -25,16 +25,22 @@ func (r *reader) refuseLargePage(ctx context.Context, e *plan.Entry) error {
 		return nil //nolint:nilerr // the transfer handles it, and the server may refuse only ranges
 	}
 	defer func() { _ = resp.Body.Close() }()
-	noteEncoding(e, resp.Info())
-	return r.expected(e).RefusePage(ctx, resp)
+	if err := r.expected(e).RefusePage(ctx, resp); err != nil {
+		return err
+	}
+	return r.checkCurrent(e, resp.Info())
 }
 
-// noteEncoding disables the size check for a compressed response, because the listing may show either the compressed or
-// the uncompressed size.
-func noteEncoding(e *plan.Entry, info backend.Info) {
-	if info.Decoded || info.Validator.Encoding != "" {
-		e.SizeCheck = nil
+// checkCurrent returns an error if a web server's response describes an older file than its listing.
+func (r *reader) checkCurrent(e *plan.Entry, info backend.Info) error {
+	if info.Decoded || info.Validator.Encoding != "" { // the listing may show the compressed or the uncompressed size
+		e.ListedSize = nil
+		return nil
 	}
+	if !r.source.Scheme.OverHTTP() || r.source.Scheme.HasBuckets() || r.attempt.listed == nil {
+		return nil
+	}
+	return plan.CheckCurrent(r.attempt.listed, new(r.source.Version(info)), e.Synced)
 }
 
 func (r *reader) expected(e *plan.Entry) *filetree.Expected {

@@ -222,15 +222,11 @@ const (
 	SyncOverdue     Code = "sync.overdue"
 	SyncSilent      Code = "sync.silent"
 
-	ChecksumUnused Code = "sync.checksum_unused"
 	DestEmptied    Code = "sync.dest_emptied"
-	ExtraKept      Code = "sync.extra_kept"
 	HiddenFiles    Code = "sync.hidden_files"
 	LinksSkipped   Code = "sync.links_skipped"
 	ListedExcluded Code = "sync.listed_excluded"
-	ListedMissing  Code = "sync.listed_missing"
 	NotDeleted     Code = "sync.not_deleted"
-	SizeMismatch   Code = "sync.size_mismatch"
 	SourceEmptied  Code = "sync.source_emptied"
 
 	Attention       Code = "attention.expired"

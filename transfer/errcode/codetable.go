@@ -213,15 +213,11 @@ var codeTable = [...]Info{
 	{SyncOverdue, Permanent, "TIMEOUT", exitFailed, 409, "Run 'godwit sync explain NAME' for details."},
 	{SyncSilent, Permanent, "TIMEOUT", exitFailed, 409, "Check that the source still receives files."},
 
-	{ChecksumUnused, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Check whether files are missing from the source."},
 	{DestEmptied, Permanent, "UNKNOWN", exitFailed, 409, "Find out what removed the earlier copies."},
-	{ExtraKept, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Review the extra files at the destination."},
 	{HiddenFiles, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Copy dotfiles by URL, or exclude them."},
 	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Follow, keep or exclude symbolic links."},
 	{ListedExcluded, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Change the filter or the list."},
-	{ListedMissing, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. See 'godwit sync report NAME --only vanished'."},
 	{NotDeleted, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. See 'godwit sync report NAME --only skipped'."},
-	{SizeMismatch, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. A cache or mirror may be stale, so sync again later."},
 	{SourceEmptied, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Check the source path and that its disk is mounted."},
 
 	{Attention, Permanent, "TIMEOUT", exitFailed, 502, "Retry with a valid URL or credentials."},

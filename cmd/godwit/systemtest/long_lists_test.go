@@ -50,7 +50,7 @@ func TestLongListsOfPaths(t *testing.T) {
 		writeFiles(t, src, map[string]string{"a": "1", "d/b": "2", "unlisted": "3"})
 		writeFiles(t, dst, map[string]string{"gone": "4", "other": "5"})
 
-		if out := godwit(0, "sync", src, dst, "--files-from", "list", "--delete=all"); !strings.Contains(out, "is missing 800") {
+		if out := godwit(7, "sync", src, dst, "--files-from", "list", "--delete=all"); !strings.Contains(out, "is missing 800") {
 			t.Errorf("sync does not count the missing paths:\n%s", out)
 		}
 		expect(dst, "a d/b other")
@@ -62,12 +62,12 @@ func TestLongListsOfPaths(t *testing.T) {
 			create = append(create, "--cron", "0 0 29 2 *")
 		}
 		godwit(0, create...)
-		godwit(0, "sync", "run", "n", "--files-from", "list", "--dry-run")
-		godwit(0, "sync", "run", "n", "--files-from", "list")
+		godwit(7, "sync", "run", "n", "--files-from", "list", "--dry-run")
+		godwit(7, "sync", "run", "n", "--files-from", "list")
 		expect(name+"/named", "a d/b")
 		godwit(0, "sync", "set", "n", "--files-from", "list")
 		godwit(0, "sync", "set", "n", "--keep-runs", "3")
-		godwit(0, "sync", "run", "n")
+		godwit(7, "sync", "run", "n")
 		expect(name+"/named", "a d/b")
 
 		writeFiles(t, dst, map[string]string{"a": "changed"})

@@ -38,8 +38,8 @@ import (
 var fields10 = []string{
 	// Added in 0.9.0.
 	"Spec.created_by_user", "Transfer.canceled_by_user", "Transfer.replaceable", "CompletionGroup.inherited",
-	"SyncRun.configured_by_user", "SyncRun.approved_by_user", "PageEntry.listed_size", "PageEntry.size_contradicted",
-	"PageEntry.compared_bytes", "Counts.outdated", "Counts.size_mismatches", "Counts.compared_bytes",
+	"SyncRun.configured_by_user", "SyncRun.approved_by_user", "PageEntry.listed_size",
+	"PageEntry.compared_bytes", "Counts.outdated", "Counts.compared_bytes",
 	// Added in 0.10.0.
 	"Cluster.rollback_time", "Cluster.lost_write_times", "Lease.revoke_time", "Lease.removed",
 	"Transfer.retried", "Spec.keep_other_url", "Spec.keep_identical", "Metadata.sparse", "SyncCursor.empty_source",
@@ -306,9 +306,7 @@ func (r *released) finishRuns(c *client.Client) {
 		"empty": func(s *pb.Sync) bool {
 			return strings.Contains(fmt.Sprint(s.GetWarnings()), "source folder has no files")
 		},
-		"stale": func(s *pb.Sync) bool {
-			return strings.Contains(fmt.Sprint(s.GetWarnings()), "differs from the server's listing")
-		},
+		"stale":    func(s *pb.Sync) bool { return s.GetStatus() == pb.Sync_COMPLETED },
 		"compared": func(s *pb.Sync) bool { return s.GetProgress().GetBytesCompared() > 0 },
 	} {
 		if s, err := c.Sync(r.Context(), name); err != nil || !ok(s) {

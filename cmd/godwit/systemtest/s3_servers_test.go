@@ -89,22 +89,22 @@ func TestLargeFileGoesToTheS3ServerOfItsSync(t *testing.T) {
 	}
 }
 
-func TestSyncThatAlternatesBetweenS3ServersWarnsOfWhatItKeeps(t *testing.T) {
+func TestSyncThatAlternatesBetweenS3ServersAsksAboutOldFiles(t *testing.T) {
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	w.addState(t, []string{"a/f=1", "a/g=2", "a/gone=3"})
 	other := s3test.NewFake(t)
-	syncTo := func(server *s3test.Fake) string {
+	syncTo := func(server *s3test.Fake, code int) string {
 		t.Setenv("AWS_ENDPOINT_URL", server.Endpoint)
-		return w.exits(t, 0, "sync", "a", "s3://bucket/to/", "--delete")
+		return w.exits(t, code, "sync", "a", "s3://bucket/to/", "--delete")
 	}
-	syncTo(w.s3)
-	syncTo(other)
+	syncTo(w.s3, 0)
+	syncTo(other, 0)
 	if err := os.Remove("a/gone"); err != nil {
 		t.Fatal(err)
 	}
-	wantInOutput(t, syncTo(w.s3), "2 unchanged, 1 deleted")
-	wantInOutput(t, syncTo(other), "--delete kept 1 file")
+	wantInOutput(t, syncTo(w.s3, 0), "2 unchanged, 1 deleted")
+	wantInOutput(t, syncTo(other, 5), "no index shows who wrote 1 file")
 }
 
 func TestSyncKeepsAForeignObjectWithTheTagOfItsOwn(t *testing.T) {

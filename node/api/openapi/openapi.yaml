@@ -3727,6 +3727,9 @@ components:
         source:
           $ref: '#/components/schemas/Endpoint'
           description: Required. A file or a folder.
+        trustTimes:
+          description: Files without a checksum are equal if their sizes and modification times are. By default they are read.
+          type: boolean
       required:
         - source
         - destination
@@ -6818,7 +6821,7 @@ components:
           readOnly: true
           type: string
         compare:
-          description: 'VERSION when unspecified. VERSION: Compares each side with the version that it had when the file was last in sync. CHECKSUM: Reads the content of files of equal size in every run. SIZE: Files of equal size count as equal.'
+          description: 'VERSION when unspecified. A folder copy (a name that starts with "cp-" or "copy-", and FAIL) stays unspecified: it reads existing files that have no checksum. VERSION: Compares each side with the version that it had when the file was last in sync. CHECKSUM: Reads the content of files of equal size in every run. SIZE: Files of equal size count as equal.'
           enum:
             - COMPARE_UNSPECIFIED
             - VERSION
@@ -6845,7 +6848,7 @@ components:
         cron:
           type: string
         delete:
-          description: 'Nothing is deleted when unspecified. OWN: Deletes only files that this sync has written, or has adopted because they already had the right content.'
+          description: 'Nothing is deleted when unspecified. OWN: Deletes only files that this sync has written, or has adopted because they already had the right content. Other files that a run without an index finds need approval, until AcknowledgeSync keeps them.'
           enum:
             - DELETE_UNSPECIFIED
             - OWN
@@ -7009,9 +7012,6 @@ components:
           type: boolean
         removeSourceDirs:
           description: Also removes the empty folders of the source, and the source itself if it is empty. Needs remove_source.
-          type: boolean
-        requireListed:
-          description: A run is INCOMPLETE if the source lacks any path of filter.files. Otherwise it is so only if the source lacks all of them.
           type: boolean
         run:
           description: 'Output only: the number of the current or last run, from 1. The fields below describe that run.'

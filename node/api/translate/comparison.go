@@ -27,8 +27,11 @@ func ToComparison(m *pb.ComparePlacesRequest) (plan.Spec, *errcode.Error) {
 	spec, e := ToSelection(m.GetFilter(), m.GetConnections())
 	spec.SortFirst = m.GetSortFirst()
 	spec.AnyIndex = m.GetAnyIndex()
-	if m.GetContent() {
+	switch {
+	case m.GetContent():
 		spec.Compare = plan.CompareChecksum
+	case m.GetTrustTimes():
+		spec.Compare = plan.CompareVersion
 	}
 	switch m.GetLinks() {
 	case pb.Sync_KEEP:

@@ -673,8 +673,10 @@ type ComparePlacesRequest struct {
 	OneWay bool `protobuf:"varint,10,opt,name=one_way,json=oneWay,proto3" json:"one_way,omitempty"`
 	// As in ListEntriesRequest.
 	RetryUnavailable bool `protobuf:"varint,11,opt,name=retry_unavailable,json=retryUnavailable,proto3" json:"retry_unavailable,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Files without a checksum are equal if their sizes and modification times are. By default they are read.
+	TrustTimes    bool `protobuf:"varint,12,opt,name=trust_times,json=trustTimes,proto3" json:"trust_times,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ComparePlacesRequest) Reset() {
@@ -780,6 +782,13 @@ func (x *ComparePlacesRequest) GetOneWay() bool {
 func (x *ComparePlacesRequest) GetRetryUnavailable() bool {
 	if x != nil {
 		return x.RetryUnavailable
+	}
+	return false
+}
+
+func (x *ComparePlacesRequest) GetTrustTimes() bool {
+	if x != nil {
+		return x.TrustTimes
 	}
 	return false
 }
@@ -1370,7 +1379,7 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05other\x18\x03 \x01(\tR\x05other\"*\n" +
 	"\x14CompareNamesResponse\x12\x12\n" +
-	"\x04same\x18\x01 \x01(\bR\x04same\"\xae\x03\n" +
+	"\x04same\x18\x01 \x01(\bR\x04same\"\xcf\x03\n" +
 	"\x14ComparePlacesRequest\x12+\n" +
 	"\x06source\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x06source\x125\n" +
 	"\vdestination\x18\x02 \x01(\v2\x13.godwit.v1.EndpointR\vdestination\x12-\n" +
@@ -1384,7 +1393,9 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\aretries\x18\t \x01(\x05R\aretries\x12\x17\n" +
 	"\aone_way\x18\n" +
 	" \x01(\bR\x06oneWay\x12+\n" +
-	"\x11retry_unavailable\x18\v \x01(\bR\x10retryUnavailable\"\xfe\x01\n" +
+	"\x11retry_unavailable\x18\v \x01(\bR\x10retryUnavailable\x12\x1f\n" +
+	"\vtrust_times\x18\f \x01(\bR\n" +
+	"trustTimes\"\xfe\x01\n" +
 	"\x15ComparePlacesResponse\x127\n" +
 	"\vdifferences\x18\x01 \x03(\v2\x15.godwit.v1.DifferenceR\vdifferences\x123\n" +
 	"\x06counts\x18\x02 \x01(\v2\x1b.godwit.v1.ComparisonCountsR\x06counts\x12-\n" +

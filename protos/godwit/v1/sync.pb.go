@@ -159,7 +159,7 @@ type Sync_Delete int32
 const (
 	Sync_DELETE_UNSPECIFIED Sync_Delete = 0
 	// Deletes only files that this sync has written, or has adopted because they already had the
-	// right content.
+	// right content. Other files that a run without an index finds need approval, until AcknowledgeSync keeps them.
 	Sync_OWN Sync_Delete = 1
 	Sync_ALL Sync_Delete = 2
 )
@@ -353,7 +353,8 @@ type Sync struct {
 	// retries and labels apply to every file. Its limitRate applies to the whole run.
 	Template *Transfer   `protobuf:"bytes,2,opt,name=template,proto3" json:"template,omitempty"`
 	Filter   *SyncFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
-	// VERSION when unspecified.
+	// VERSION when unspecified. A folder copy (a name that starts with "cp-" or "copy-", and FAIL) stays unspecified: it
+	// reads existing files that have no checksum.
 	Compare Sync_Compare `protobuf:"varint,4,opt,name=compare,proto3,enum=godwit.v1.Sync_Compare" json:"compare,omitempty"`
 	// Applies to a destination that differs from its source. When unspecified it is OVERWRITE, but
 	// FAIL with remove_source unless backup_suffix contains "{time}".
@@ -425,9 +426,6 @@ type Sync struct {
 	// When no file has arrived for this long, the sync is silent: it needs attention, and its task and the
 	// failure texts of its notifications are sent once. The next arrival ends the silence.
 	ExpectEvery *durationpb.Duration `protobuf:"bytes,91,opt,name=expect_every,json=expectEvery,proto3" json:"expect_every,omitempty"`
-	// A run is INCOMPLETE if the source lacks any path of filter.files. Otherwise it is so only if the source
-	// lacks all of them.
-	RequireListed bool `protobuf:"varint,95,opt,name=require_listed,json=requireListed,proto3" json:"require_listed,omitempty"`
 	// Output only.
 	Status Sync_Status `protobuf:"varint,30,opt,name=status,proto3,enum=godwit.v1.Sync_Status" json:"status,omitempty"`
 	// Output only: the number of the current or last run, from 1. The fields below describe
@@ -783,13 +781,6 @@ func (x *Sync) GetExpectEvery() *durationpb.Duration {
 		return x.ExpectEvery
 	}
 	return nil
-}
-
-func (x *Sync) GetRequireListed() bool {
-	if x != nil {
-		return x.RequireListed
-	}
-	return false
 }
 
 func (x *Sync) GetStatus() Sync_Status {
@@ -3067,7 +3058,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xe9\x1b\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc8\x1b\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -3108,8 +3099,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x12remove_source_dirs\x18\x1d \x01(\bR\x10removeSourceDirs\x12\x16\n" +
 	"\x06outbox\x18F \x01(\bR\x06outbox\x12\x1b\n" +
 	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12<\n" +
-	"\fexpect_every\x18[ \x01(\v2\x19.google.protobuf.DurationR\vexpectEvery\x12%\n" +
-	"\x0erequire_listed\x18_ \x01(\bR\rrequireListed\x12.\n" +
+	"\fexpect_every\x18[ \x01(\v2\x19.google.protobuf.DurationR\vexpectEvery\x12.\n" +
 	"\x06status\x18\x1e \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x10\n" +
 	"\x03run\x18\x1f \x01(\x05R\x03run\x12-\n" +
 	"\x06counts\x18  \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x123\n" +
@@ -3201,7 +3191,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\b_one_offB\t\n" +
 	"\a_silentB\n" +
 	"\n" +
-	"\b_partial\"\xd9\x03\n" +
+	"\b_partialJ\x04\b_\x10`\"\xd9\x03\n" +
 	"\aSyncRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +

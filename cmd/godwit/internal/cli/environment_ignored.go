@@ -20,7 +20,7 @@ var withoutVariable = map[string]string{
 	"cp":          selectionFlags + " dry-run sort-first recursive backup-dir compare links perms slots webhook webhook-secret-file",
 	"mv":          "recursive webhook webhook-secret-file",
 	"rm":          "recursive glob retries",
-	"check":       "retries",
+	"check":       "compare retries",
 	"ls":          "digest retries",
 	"status":      "all-namespaces",
 	"sync":        "connections digest s3-header sort-first total-rate",

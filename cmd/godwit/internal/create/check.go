@@ -29,9 +29,8 @@ func NewCheck(a *cli.App) *cobra.Command {
 		Long: `Compare SRC and DST, which can be paths, URLs or REMOTE:PATH. Prints one line for each file
 that differs, is missing from DST, or exists only in DST.
 
-Files of the same size are compared by checksum if one is available. Otherwise they are considered
-equal if their modification times match, and are read if not. The summary shows how many files
-were compared only by size and time. Use --content to read every file.
+Files of the same size are compared by checksum if one is available, and are read if not.
+--compare version is faster, because it trusts equal modification times. --content reads every file.
 
 The exit code is 0 if all files are equal, 7 if any differ or cannot be read, and 4 if
 SRC is missing or the filters match no files. Use --include instead of wildcards.`,
@@ -65,6 +64,7 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 		Source:      ends.GetSource(),
 		Destination: ends.GetDestination(),
 		Content:     c.content,
+		TrustTimes:  c.sync.GetCompare() == pb.Sync_VERSION,
 		OneWay:      c.oneWay,
 		Links:       cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links),
 		SortFirst:   c.sync.GetSortFirst(),
@@ -182,7 +182,7 @@ func (c *checkCommand) writeDifference(write func(string) error, d *pb.Differenc
 func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	equal := cli.Counted(int(n.GetEqual()), "file is equal", "files are equal")
 	if n.GetEqualByTime() > 0 {
-		equal += fmt.Sprintf(" (%d compared only by size and time; use --content to read them)", n.GetEqualByTime())
+		equal += fmt.Sprintf(" (%d compared only by size and time)", n.GetEqualByTime())
 	}
 	if n.GetSkipped() > 0 {
 		equal += ", " + cli.Counted(int(n.GetSkipped()), "symlink or special file", "symlinks or special files") + " skipped"

@@ -184,7 +184,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				value:  &inv.content,
 				in:     checkCmd,
 				common: checkCmd,
-				usage:  "compare file contents instead of checksums or modification times",
+				usage:  "read all files, even if they have checksums",
+			},
+			{
+				name:  "compare",
+				value: &inv.sync.Compare,
+				words: []string{"version"},
+				in:    checkCmd,
+				usage: "trust equal sizes and modification times if there is no checksum",
 			},
 			{
 				name:   "one-way",
@@ -306,7 +313,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "compare",
 				in:    cpCmd | syncCmds,
 				on:    folders,
-				usage: "how to detect changes (default version)",
+				usage: "how to detect changes (default for sync: version)",
 			},
 			{
 				name:  "if-exists",

@@ -69,7 +69,7 @@ func SyncOptions(m *pb.Sync) []string {
 	add(f.GetMaxSize() > 0, "max-size", fmt.Sprint(f.GetMaxSize()))
 	add(f.GetMinAge() != nil, "min-age", f.GetMinAge().AsDuration().String())
 	add(f.GetMaxAge() != nil, "max-age", f.GetMaxAge().AsDuration().String())
-	add(m.GetCompare() != pb.Sync_VERSION, "compare", cli.Lowered(m.GetCompare()))
+	add(m.GetCompare() > pb.Sync_VERSION, "compare", cli.Lowered(m.GetCompare()))
 	add(m.GetIfExists() != pb.ExistsPolicy_OVERWRITE || m.GetRemoveSource() || m.GetOutbox(), "if-exists", cli.Lowered(m.GetIfExists()))
 	add(m.GetDelete() == pb.Sync_OWN, "delete")
 	add(m.GetDelete() == pb.Sync_ALL, "delete=all")

@@ -44,7 +44,7 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	if hook := want.GetWebhook(); hook != nil && hook.GetSecret() == "" {
 		hadWebhook = syncsWithWebhook(ctx, s)
 	}
-	f := syncFollower{Runner: r, session: s, executes: true, once: once, strict: want.GetRequireListed(), rerunCommand: cli.SameCommand(r.App.Args)}
+	f := syncFollower{Runner: r, session: s, executes: true, once: once, rerunCommand: cli.SameCommand(r.App.Args)}
 	f.previous = removed
 	if want.GetTemplate().GetRetryFor().AsDuration() > 0 {
 		f.onRetrying = func(Result) {} // the progress display already shows the reason
@@ -85,7 +85,6 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	if err := r.checkSourceExists(ctx, s, want); err != nil {
 		return err
 	}
-	want.RequireListed = len(want.GetFilter().GetFiles()) > 0 && r.App.Command.Name() != "get"
 	if want.GetDryRun() {
 		return runSync(ctx, r, s, want, true, nil)
 	}
@@ -112,7 +111,7 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 func repeatsSeenWarning(m, earlier *pb.Sync) bool {
 	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
 	sameLinks := m.GetCounts().GetSkippedLinks() == earlier.GetCounts().GetSkippedLinks()
-	same := sameLinks && slices.Equal(m.GetWarnings(), earlier.GetWarnings()) && m.GetCounts().GetVanished() == 0
+	same := sameLinks && slices.Equal(m.GetWarnings(), earlier.GetWarnings())
 	return bothCompleted && same && m.GetAttention() != nil && earlier.GetAcknowledgeTime() != nil
 }
 
@@ -222,8 +221,6 @@ type syncFollower struct {
 	rerunCommand string
 	// listsFiles is true if the files were selected with --files-from.
 	listsFiles bool
-	// strict requires every listed path to exist in the source.
-	strict bool
 	// once is true if the sync and its report are deleted after the run completes.
 	once bool
 	// previous is the final state of the temporary sync from the last invocation of this command, or nil. That sync has
@@ -494,6 +491,8 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 		switch n := m.GetCounts(); {
 		case n.GetFailed() > 0:
 			e.Advice = "To list the files: " + f.command("report", name, "--only", "failed")
+		case n.GetVanished() > 0 && !f.once:
+			e.Advice = "To list the missing files: " + f.command("report", name, "--only", "vanished")
 		case n.GetSkippedLinks() > 0 && n.GetVanished() == 0 && syncProblems(m) == "":
 			e.Advice = "To list the symlinks: " + f.command("report", name, "--only", "skipped")
 		}

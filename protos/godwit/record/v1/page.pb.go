@@ -144,11 +144,12 @@ type PageEntry struct {
 	Voucher uint64 `protobuf:"fixed64,92,opt,name=voucher,proto3" json:"voucher,omitempty"`
 	// An earlier attempt has failed with the same voucher.
 	Missed bool `protobuf:"varint,93,opt,name=missed,proto3" json:"missed,omitempty"`
-	// The size that a web server listed, until it sends that size, and whether it has sent another.
-	ListedSize       *int64 `protobuf:"varint,110,opt,name=listed_size,json=listedSize,proto3,oneof" json:"listed_size,omitempty"`
-	SizeContradicted bool   `protobuf:"varint,111,opt,name=size_contradicted,json=sizeContradicted,proto3" json:"size_contradicted,omitempty"`
+	// The size that a web server listed, until it sends that size.
+	ListedSize *int64 `protobuf:"varint,110,opt,name=listed_size,json=listedSize,proto3,oneof" json:"listed_size,omitempty"`
 	// How much the run has downloaded to compare the files.
 	ComparedBytes int64 `protobuf:"varint,112,opt,name=compared_bytes,json=comparedBytes,proto3" json:"compared_bytes,omitempty"`
+	// A run without an index found the file only at the destination.
+	Unclaimed     bool `protobuf:"varint,113,opt,name=unclaimed,proto3" json:"unclaimed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -421,18 +422,18 @@ func (x *PageEntry) GetListedSize() int64 {
 	return 0
 }
 
-func (x *PageEntry) GetSizeContradicted() bool {
-	if x != nil {
-		return x.SizeContradicted
-	}
-	return false
-}
-
 func (x *PageEntry) GetComparedBytes() int64 {
 	if x != nil {
 		return x.ComparedBytes
 	}
 	return 0
+}
+
+func (x *PageEntry) GetUnclaimed() bool {
+	if x != nil {
+		return x.Unclaimed
+	}
+	return false
 }
 
 // FileVersion identifies the content of a file. Times are Unix times.
@@ -741,12 +742,11 @@ type Counts struct {
 	Withheld int64 `protobuf:"varint,90,opt,name=withheld,proto3" json:"withheld,omitempty"`
 	// The files without a done file, and the done files without a file.
 	Unpaired int64 `protobuf:"varint,91,opt,name=unpaired,proto3" json:"unpaired,omitempty"`
-	// The files that suggest an outdated listing, and those that keep contradicting their listed size.
-	Outdated       int64 `protobuf:"varint,110,opt,name=outdated,proto3" json:"outdated,omitempty"`
-	SizeMismatches int64 `protobuf:"varint,111,opt,name=size_mismatches,json=sizeMismatches,proto3" json:"size_mismatches,omitempty"`
-	ComparedBytes  int64 `protobuf:"varint,112,opt,name=compared_bytes,json=comparedBytes,proto3" json:"compared_bytes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The files that suggest an outdated listing.
+	Outdated      int64 `protobuf:"varint,110,opt,name=outdated,proto3" json:"outdated,omitempty"`
+	ComparedBytes int64 `protobuf:"varint,112,opt,name=compared_bytes,json=comparedBytes,proto3" json:"compared_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Counts) Reset() {
@@ -947,13 +947,6 @@ func (x *Counts) GetOutdated() int64 {
 	return 0
 }
 
-func (x *Counts) GetSizeMismatches() int64 {
-	if x != nil {
-		return x.SizeMismatches
-	}
-	return 0
-}
-
 func (x *Counts) GetComparedBytes() int64 {
 	if x != nil {
 		return x.ComparedBytes
@@ -969,7 +962,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xf9\t\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xf0\t\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -1010,11 +1003,11 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\avoucher\x18\\ \x01(\x06R\avoucher\x12\x16\n" +
 	"\x06missed\x18] \x01(\bR\x06missed\x12$\n" +
 	"\vlisted_size\x18n \x01(\x03H\x01R\n" +
-	"listedSize\x88\x01\x01\x12+\n" +
-	"\x11size_contradicted\x18o \x01(\bR\x10sizeContradicted\x12%\n" +
-	"\x0ecompared_bytes\x18p \x01(\x03R\rcomparedBytesB\b\n" +
+	"listedSize\x88\x01\x01\x12%\n" +
+	"\x0ecompared_bytes\x18p \x01(\x03R\rcomparedBytes\x12\x1c\n" +
+	"\tunclaimed\x18q \x01(\bR\tunclaimedB\b\n" +
 	"\x06_crc64B\x0e\n" +
-	"\f_listed_size\"\xd9\x02\n" +
+	"\f_listed_sizeJ\x04\bo\x10p\"\xd9\x02\n" +
 	"\vFileVersion\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x12R\x04size\x12.\n" +
@@ -1039,7 +1032,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\x8d\a\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xea\x06\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -1067,9 +1060,8 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\rrenamed_bytes\x18\x1f \x01(\x03R\frenamedBytes\x12\x1a\n" +
 	"\bwithheld\x18Z \x01(\x03R\bwithheld\x12\x1a\n" +
 	"\bunpaired\x18[ \x01(\x03R\bunpaired\x12\x1a\n" +
-	"\boutdated\x18n \x01(\x03R\boutdated\x12'\n" +
-	"\x0fsize_mismatches\x18o \x01(\x03R\x0esizeMismatches\x12%\n" +
-	"\x0ecompared_bytes\x18p \x01(\x03R\rcomparedBytesJ\x04\b\\\x10]B)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\boutdated\x18n \x01(\x03R\boutdated\x12%\n" +
+	"\x0ecompared_bytes\x18p \x01(\x03R\rcomparedBytesJ\x04\b\\\x10]J\x04\bo\x10pB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_page_proto_rawDescOnce sync.Once

@@ -83,8 +83,10 @@ type Sync struct {
 	// When a user acknowledged the whole sync, and the codes of the doubts that users have seen.
 	Acknowledged       *timestamppb.Timestamp `protobuf:"bytes,102,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	AcknowledgedDoubts []string               `protobuf:"bytes,103,rep,name=acknowledged_doubts,json=acknowledgedDoubts,proto3" json:"acknowledged_doubts,omitempty"`
-	// The first run whose list of paths had all of the present list.
+	// The first run whose removed files excuse paths that are missing from the present lists.
 	ListedFrom int64 `protobuf:"varint,104,opt,name=listed_from,json=listedFrom,proto3" json:"listed_from,omitempty"`
+	// What --delete does with files that are neither in the source nor in the index: UNKNOWN, MARKED, or empty to keep them.
+	Extras string `protobuf:"bytes,105,opt,name=extras,proto3" json:"extras,omitempty"`
 	// The disks of the queued run, the UUID of the disk that the index describes, and the indexes of other disks,
 	// the last used first.
 	QueuedDisks  *SyncDisks       `protobuf:"bytes,240,opt,name=queued_disks,json=queuedDisks,proto3" json:"queued_disks,omitempty"`
@@ -390,6 +392,13 @@ func (x *Sync) GetListedFrom() int64 {
 		return x.ListedFrom
 	}
 	return 0
+}
+
+func (x *Sync) GetExtras() string {
+	if x != nil {
+		return x.Extras
+	}
+	return ""
 }
 
 func (x *Sync) GetQueuedDisks() *SyncDisks {
@@ -1018,8 +1027,10 @@ type SyncSourceChange struct {
 	DestinationMoved bool `protobuf:"varint,10,opt,name=destination_moved,json=destinationMoved,proto3" json:"destination_moved,omitempty"`
 	// An unfinished run of the predecessor was canceled for this change.
 	PredecessorCanceled bool `protobuf:"varint,11,opt,name=predecessor_canceled,json=predecessorCanceled,proto3" json:"predecessor_canceled,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The value of Sync.extras for this index.
+	Extras        string `protobuf:"bytes,12,opt,name=extras,proto3" json:"extras,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncSourceChange) Reset() {
@@ -1127,6 +1138,13 @@ func (x *SyncSourceChange) GetPredecessorCanceled() bool {
 		return x.PredecessorCanceled
 	}
 	return false
+}
+
+func (x *SyncSourceChange) GetExtras() string {
+	if x != nil {
+		return x.Extras
+	}
+	return ""
 }
 
 // SyncPreview is the last dry run that was requested.
@@ -1435,8 +1453,7 @@ type SyncRun struct {
 	// When the wait for stable files ends.
 	StableAt *timestamppb.Timestamp `protobuf:"bytes,27,opt,name=stable_at,json=stableAt,proto3" json:"stable_at,omitempty"`
 	// These two are only shown to users, so a node that drops them does no harm.
-	Commit           string `protobuf:"bytes,28,opt,name=commit,proto3" json:"commit,omitempty"`
-	DestinationMoved bool   `protobuf:"varint,29,opt,name=destination_moved,json=destinationMoved,proto3" json:"destination_moved,omitempty"`
+	Commit string `protobuf:"bytes,28,opt,name=commit,proto3" json:"commit,omitempty"`
 	// The number of events that a move has sent before the end of the run, and the last path that they cover.
 	EarlyParts int64  `protobuf:"varint,45,opt,name=early_parts,json=earlyParts,proto3" json:"early_parts,omitempty"`
 	EarlyAfter []byte `protobuf:"bytes,46,opt,name=early_after,json=earlyAfter,proto3" json:"early_after,omitempty"`
@@ -1687,13 +1704,6 @@ func (x *SyncRun) GetCommit() string {
 	return ""
 }
 
-func (x *SyncRun) GetDestinationMoved() bool {
-	if x != nil {
-		return x.DestinationMoved
-	}
-	return false
-}
-
 func (x *SyncRun) GetEarlyParts() int64 {
 	if x != nil {
 		return x.EarlyParts
@@ -1771,6 +1781,7 @@ type SyncCursor struct {
 	SourceMayHide       bool                   `protobuf:"varint,38,opt,name=source_may_hide,json=sourceMayHide,proto3" json:"source_may_hide,omitempty"`
 	LeftProbe           []byte                 `protobuf:"bytes,45,opt,name=left_probe,json=leftProbe,proto3" json:"left_probe,omitempty"`
 	ForeignDeletions    int64                  `protobuf:"varint,160,opt,name=foreign_deletions,json=foreignDeletions,proto3" json:"foreign_deletions,omitempty"`
+	UnclaimedFiles      int64                  `protobuf:"varint,162,opt,name=unclaimed_files,json=unclaimedFiles,proto3" json:"unclaimed_files,omitempty"`
 	// Not written. Only package upgrade reads it.
 	TakenAway     int64 `protobuf:"varint,161,opt,name=taken_away,json=takenAway,proto3" json:"taken_away,omitempty"`
 	EmptySource   bool  `protobuf:"varint,365,opt,name=empty_source,json=emptySource,proto3" json:"empty_source,omitempty"`
@@ -1934,6 +1945,13 @@ func (x *SyncCursor) GetForeignDeletions() int64 {
 	return 0
 }
 
+func (x *SyncCursor) GetUnclaimedFiles() int64 {
+	if x != nil {
+		return x.UnclaimedFiles
+	}
+	return 0
+}
+
 func (x *SyncCursor) GetTakenAway() int64 {
 	if x != nil {
 		return x.TakenAway
@@ -2052,7 +2070,6 @@ type SyncSpec struct {
 	Outbox           bool                   `protobuf:"varint,45,opt,name=outbox,proto3" json:"outbox,omitempty"`
 	DoneFile         string                 `protobuf:"bytes,90,opt,name=done_file,json=doneFile,proto3" json:"done_file,omitempty"`
 	ExpectEveryNs    int64                  `protobuf:"varint,91,opt,name=expect_every_ns,json=expectEveryNs,proto3" json:"expect_every_ns,omitempty"`
-	RequireListed    bool                   `protobuf:"varint,100,opt,name=require_listed,json=requireListed,proto3" json:"require_listed,omitempty"`
 	// If this is set, only a SyncCall has files and checksums.
 	LongList *SyncListRef `protobuf:"bytes,270,opt,name=long_list,json=longList,proto3" json:"long_list,omitempty"`
 	// In the settings of a batch, the preview that its run is bound to.
@@ -2380,13 +2397,6 @@ func (x *SyncSpec) GetExpectEveryNs() int64 {
 	return 0
 }
 
-func (x *SyncSpec) GetRequireListed() bool {
-	if x != nil {
-		return x.RequireListed
-	}
-	return false
-}
-
 func (x *SyncSpec) GetLongList() *SyncListRef {
 	if x != nil {
 		return x.LongList
@@ -2660,7 +2670,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xca\x10\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe2\x10\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2705,7 +2715,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\facknowledged\x18f \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12/\n" +
 	"\x13acknowledged_doubts\x18g \x03(\tR\x12acknowledgedDoubts\x12\x1f\n" +
 	"\vlisted_from\x18h \x01(\x03R\n" +
-	"listedFrom\x12?\n" +
+	"listedFrom\x12\x16\n" +
+	"\x06extras\x18i \x01(\tR\x06extras\x12?\n" +
 	"\fqueued_disks\x18\xf0\x01 \x01(\v2\x1b.godwit.record.v1.SyncDisksR\vqueuedDisks\x12\x1e\n" +
 	"\n" +
 	"index_disk\x18\xf1\x01 \x01(\tR\tindexDisk\x12E\n" +
@@ -2752,7 +2763,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\vSyncListRef\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05paths\x18\x02 \x01(\x03R\x05paths\x12\x1c\n" +
-	"\tchecksums\x18\x03 \x01(\x03R\tchecksums\"\xb4\x03\n" +
+	"\tchecksums\x18\x03 \x01(\x03R\tchecksums\"\xcc\x03\n" +
 	"\x10SyncSourceChange\x12\x18\n" +
 	"\apending\x18\x01 \x01(\bR\apending\x12/\n" +
 	"\x05index\x18\x02 \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\x12 \n" +
@@ -2766,7 +2777,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\fsource_moved\x18\t \x01(\bR\vsourceMoved\x12+\n" +
 	"\x11destination_moved\x18\n" +
 	" \x01(\bR\x10destinationMoved\x121\n" +
-	"\x14predecessor_canceled\x18\v \x01(\bR\x13predecessorCanceled\"\xbb\x01\n" +
+	"\x14predecessor_canceled\x18\v \x01(\bR\x13predecessorCanceled\x12\x16\n" +
+	"\x06extras\x18\f \x01(\tR\x06extras\"\xbb\x01\n" +
 	"\vSyncPreview\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12+\n" +
 	"\x03run\x18\x02 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x1e\n" +
@@ -2790,7 +2802,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xd4\v\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xad\v\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -2823,8 +2835,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x10approved_by_user\x18\xb7\x02 \x01(\tR\x0eapprovedByUser\x121\n" +
 	"\x05scope\x18\x1a \x01(\v2\x1b.godwit.record.v1.SyncScopeR\x05scope\x127\n" +
 	"\tstable_at\x18\x1b \x01(\v2\x1a.google.protobuf.TimestampR\bstableAt\x12\x16\n" +
-	"\x06commit\x18\x1c \x01(\tR\x06commit\x12+\n" +
-	"\x11destination_moved\x18\x1d \x01(\bR\x10destinationMoved\x12\x1f\n" +
+	"\x06commit\x18\x1c \x01(\tR\x06commit\x12\x1f\n" +
 	"\vearly_parts\x18- \x01(\x03R\n" +
 	"earlyParts\x12\x1f\n" +
 	"\vearly_after\x18. \x01(\fR\n" +
@@ -2835,7 +2846,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
 	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12\x1f\n" +
 	"\vrepeated_by\x18n \x01(\x03R\n" +
-	"repeatedBy\"\xf5\x05\n" +
+	"repeatedByJ\x04\b\x1d\x10\x1e\"\x9f\x06\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2858,14 +2869,15 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x0fsource_may_hide\x18& \x01(\bR\rsourceMayHide\x12\x1d\n" +
 	"\n" +
 	"left_probe\x18- \x01(\fR\tleftProbe\x12,\n" +
-	"\x11foreign_deletions\x18\xa0\x01 \x01(\x03R\x10foreignDeletions\x12\x1e\n" +
+	"\x11foreign_deletions\x18\xa0\x01 \x01(\x03R\x10foreignDeletions\x12(\n" +
+	"\x0funclaimed_files\x18\xa2\x01 \x01(\x03R\x0eunclaimedFiles\x12\x1e\n" +
 	"\n" +
 	"taken_away\x18\xa1\x01 \x01(\x03R\ttakenAway\x12\"\n" +
 	"\fempty_source\x18\xed\x02 \x01(\bR\vemptySourceJ\x04\b<\x10=J\x04\b=\x10>\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xd2\r\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xb1\r\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2914,8 +2926,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x12\x16\n" +
 	"\x06outbox\x18- \x01(\bR\x06outbox\x12\x1b\n" +
 	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12&\n" +
-	"\x0fexpect_every_ns\x18[ \x01(\x03R\rexpectEveryNs\x12%\n" +
-	"\x0erequire_listed\x18d \x01(\bR\rrequireListed\x12;\n" +
+	"\x0fexpect_every_ns\x18[ \x01(\x03R\rexpectEveryNs\x12;\n" +
 	"\tlong_list\x18\x8e\x02 \x01(\v2\x1d.godwit.record.v1.SyncListRefR\blongList\x127\n" +
 	"\abinding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x122\n" +
 	"\x05order\x18\xa0\x01 \x01(\v2\x1b.godwit.record.v1.SyncOrderR\x05order\x1a<\n" +
@@ -2923,7 +2934,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"\xc7\x04\n" +
+	"\x13_max_delete_percentJ\x04\bd\x10e\"\xc7\x04\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +

@@ -7,6 +7,7 @@ import { h } from '../lib/dom.js';
 import { capitalized, count, countName, lower } from '../lib/format.js';
 import { placeOf } from '../lib/places.js';
 import { chip, pathView, table } from '../lib/widgets.js';
+import { hasProblem } from '../transfers/describe.js';
 import { active, preview, syncButton } from './describe.js';
 import { fileList, readFiles } from './files.js';
 import { syncAddress } from './title.js';
@@ -55,6 +56,7 @@ export function approval(page) {
     fileList(sync, 'Files that would be deleted', deletions),
     h('p', { class: 'buttons' },
       deletions && syncButton(page, sync, 'Approve deletions', 'Approve', { request: { run: sync.run, onlyDeletions: true }, confirm }),
+      hasProblem(sync) && syncButton(page, sync, 'Acknowledge', 'Acknowledge', { request: { run: sync.run } }),
       h('small', {}, 'Nothing is deleted without approval. A new run replaces this list.')));
 }
 
