@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"godwit/chaos/nodes"
 	"godwit/client"
 	"godwit/internal/speedtest"
@@ -112,6 +114,7 @@ func TestInboxWithSweepingConsumer_Long(t *testing.T) {
 		Name:         inboxName,
 		Template:     &pb.Transfer{Source: &pb.Endpoint{Url: "partner:"}, Destination: &pb.Endpoint{Url: "file://" + consumer.folder + "/"}},
 		RemoveSource: true,
+		StableFor:    durationpb.New(0), // the partner renames complete files
 		Webhook:      &pb.Webhook{Url: hook.URL},
 	}})
 	must(err)

@@ -28,14 +28,6 @@ func (c *Client) Entries(ctx context.Context, req *pb.ListEntriesRequest) iter.S
 	}
 }
 
-type dotFilesKey struct{}
-
-// WatchDotFiles returns a context that makes [Client.Entries] call the hidden function if the server being listed is
-// known to omit dot files, as nginx does.
-func WatchDotFiles(ctx context.Context, hidden func()) context.Context {
-	return context.WithValue(ctx, dotFilesKey{}, hidden)
-}
-
 // entryStream holds the state of a listing across reconnects.
 type entryStream struct {
 	req   *pb.ListEntriesRequest
@@ -54,9 +46,6 @@ func (l *entryStream) receive(ctx context.Context) error {
 			return err
 		}
 		reportWait(ctx, response)
-		if hidden, ok := ctx.Value(dotFilesKey{}).(func()); ok && response.GetHidesDotFiles() {
-			hidden()
-		}
 		for _, entry := range response.GetEntries() {
 			path := EntryPath(entry)
 			if path <= known {

@@ -193,9 +193,6 @@ func (m *machine) onResult(result Result) {
 		m.onFoldersRenamed(r)
 	case FoldersFinished:
 		m.run().Cursor.Findings.DroppedFolders = r.Dropped
-		if r.SourceMayHide {
-			m.run().Cursor.Findings.SourceMayHide = true
-		}
 		m.onFoldersFinished(r.FolderErrors)
 	case FailuresFound:
 		m.onFailuresFound(r.Failures)

@@ -17,14 +17,14 @@ func (w *simulation) crashToSlowerClock() {
 func TestSlowerClockDoesNotLengthenTheWaitForStableFiles(t *testing.T) {
 	w := newSimulation(t, page{unstable: 1})
 	spec := settings()
-	spec.StableFor = 30 * time.Second
+	spec.StableFor = new(30 * time.Second)
 	w.start(spec)
 	w.until(func() bool { return w.record.Last() != nil && !w.record.Last().StableAt.IsZero() })
 	w.crashToSlowerClock()
 	began := w.now
 	w.until(func() bool { return w.sync.Last().Step == plan.StepStable })
-	if waited := w.now.Sub(began); waited < spec.StableFor || waited > spec.StableFor+5*time.Second {
-		t.Errorf("the next owner waited %v for the files to stop changing, want about %v", waited, spec.StableFor)
+	if waited := w.now.Sub(began); waited < *spec.StableFor || waited > *spec.StableFor+5*time.Second {
+		t.Errorf("the next owner waited %v for the files to stop changing, want about %v", waited, *spec.StableFor)
 	}
 }
 

@@ -163,7 +163,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 // repeatsUntilStable reports whether the sync is scheduled to run at least once per --stable-for period. If so, the
 // first run need not wait for files that are still changing. Like a scheduled run, it leaves them to later runs.
 func (m *machine) repeatsUntilStable() bool {
-	return m.Spec.Every > 0 && m.Spec.Every <= m.Spec.StableFor
+	return m.Spec.Every > 0 && m.Spec.Every <= m.Spec.Stability().Period
 }
 
 // sameSettings reports whether two syncs have the same settings, ignoring differences that depend only on the commands

@@ -229,7 +229,6 @@ func (m *machine) startPlan() {
 		Extras:  extras,
 		Apart:   m.Apart,
 		Emptied: m.mayHaveMoved(),
-		First:   m.LastSuccess.IsZero(),
 	})
 }
 
@@ -576,7 +575,7 @@ func (m *machine) awaitStable() {
 	run := m.run()
 	// If the stored time came from a node whose clock was ahead, it would lengthen the wait by the clock skew. See
 	// TestSlowerClockDoesNotLengthenTheWaitForStableFiles.
-	run.StableAt = earliest(run.StableAt, m.Now.UTC().Add(m.activity.spec.StableFor))
+	run.StableAt = earliest(run.StableAt, m.Now.UTC().Add(m.activity.spec.Stability().Period))
 	run.Reason = fmt.Sprintf("waiting until %s for %s to stop changing",
 		run.StableAt.Format(time.RFC3339), plan.CountedFiles(run.Counts.Changing()))
 	m.activity.due = run.StableAt

@@ -65,7 +65,7 @@ func TestAttentionAcrossRuns(t *testing.T) {
 			{partial, page{}, ""},
 			{whole, failure, errcode.SyncIncomplete},
 			{whole, links, ""},
-			{whole, page{skippedLinks: 2, hidesDotFiles: true}, errcode.HiddenFiles},
+			{whole, page{skippedLinks: 2, excludesListed: true}, errcode.ListedExcluded},
 			{whole, page{}, ""},
 			{whole, links, errcode.LinksSkipped},
 			{partial, page{}, errcode.LinksSkipped},
@@ -104,11 +104,11 @@ func TestIdlePollKeepsAWarning(t *testing.T) {
 	spec.Outbox = true
 	spec.Delete = ""
 	w.apply(syncs.Create{Spec: &spec})
-	for _, finds := range []page{{hidesDotFiles: true}, {}, {}} {
+	for _, finds := range []page{{excludesListed: true}, {}, {}} {
 		w.list = func() []page { return []page{finds} }
 		w.apply(syncs.RequestRun{})
 		w.runUntilIdle()
-		if got := w.attention(); got != errcode.HiddenFiles {
+		if got := w.attention(); got != errcode.ListedExcluded {
 			t.Fatalf("after a run that finds %+v, the attention is %q, want the doubt of the first run", finds, got)
 		}
 	}
@@ -180,7 +180,7 @@ func TestAttentionOfUnfinishedAndLateSyncs(t *testing.T) {
 }
 
 func TestTasksReportAWarningUntilItIsSeen(t *testing.T) {
-	w := newSimulation(t, page{hidesDotFiles: true})
+	w := newSimulation(t, page{excludesListed: true})
 	spec := settings()
 	spec.Notifications = []request.Notification{{Channel: "ops", Success: "fine"}}
 	for _, unseen := range []bool{true, false} {
@@ -188,7 +188,7 @@ func TestTasksReportAWarningUntilItIsSeen(t *testing.T) {
 		w.start(spec)
 		run := w.wantLast(syncs.StatusSucceeded)
 		event := w.tasks[run.TaskID].Text
-		if strings.Contains(event, `"attention":{"code":"sync.hidden_files","message":"server does not list`) != unseen {
+		if strings.Contains(event, `"attention":{"code":"sync.listed_excluded","message":"filter excludes`) != unseen {
 			t.Errorf("the event of run %d is %s", run.Number, event)
 		}
 		delete(w.tasks, run.TaskID)
@@ -196,7 +196,7 @@ func TestTasksReportAWarningUntilItIsSeen(t *testing.T) {
 			t.Fatalf("the notifications are %+v, want one", w.tasks)
 		}
 		for _, notice := range w.tasks {
-			if strings.HasPrefix(notice.Text, "fine (needs attention: server does not list") != unseen {
+			if strings.HasPrefix(notice.Text, "fine (needs attention: filter excludes") != unseen {
 				t.Errorf("the notification of run %d is %q", run.Number, notice.Text)
 			}
 		}

@@ -21,7 +21,7 @@
 //
 //  1. COPY. [plan.Pages] chooses the action for each path, and copying starts with the first page. Each file over 16 MiB
 //     gets its own resumable transfer.
-//  2. STABLE. With --stable-for, a file is copied only after it has been unchanged for that long. A manual run waits once
+//  2. STABLE. With --stable-for, and in a move from a file server, a file must be unchanged for a while. A manual run waits once
 //     and is incomplete if a file is still changing. A scheduled run defers such files to the next run.
 //  3. RETRY. Failed files are retried once, except after errors such as an invalid path, a name collision or an existing
 //     destination. Temporary errors were already retried in the first step.

@@ -5,6 +5,7 @@ import (
 
 	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
 
@@ -34,8 +35,6 @@ type (
 		// Apart is true if a move's source and destination are already known to be different folders; see
 		// [State.Apart]. Emptied is true if earlier runs may have moved all source files.
 		Apart, Emptied bool
-		// First is true if no run has succeeded yet, not counting dry runs.
-		First bool
 	}
 	// DeleteBatches deletes batches in the background. The response is BatchesDeleted.
 	DeleteBatches struct{ IDs []string }
@@ -84,7 +83,7 @@ func (p *Pass) Rules() *plan.Rules {
 	rules.Partial = p.Run.Partial
 	// A dry run does not wait for files to stop changing. It shows what a real run would do after that wait.
 	if p.Run.DryRun {
-		rules.StableFor = 0
+		rules.Stability = request.Stability{}
 	}
 	return rules
 }

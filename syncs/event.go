@@ -169,8 +169,6 @@ type (
 		FolderErrors []plan.FolderError
 		// Dropped is [plan.Findings.DroppedFolders].
 		Dropped int64
-		// SourceMayHide is [plan.Findings.SourceMayHide].
-		SourceMayHide bool
 	}
 	// EventsChecked holds the ID of an undelivered notification, or "" if there is none. NextAttempt is zero unless a
 	// retry is scheduled. Failed is true if the final delivery attempt failed.

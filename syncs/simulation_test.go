@@ -56,9 +56,9 @@ type simulation struct {
 type page struct {
 	copies, deletions, unstable int64
 	folderErr                   bool
-	// skippedLinks and hidesDotFiles are reasons for doubts.
-	skippedLinks  int64
-	hidesDotFiles bool
+	// skippedLinks and excludesListed are reasons for doubts.
+	skippedLinks   int64
+	excludesListed bool
 	// outdated counts the files that vanish.
 	outdated int64
 }
@@ -327,7 +327,9 @@ func (w *simulation) plan() {
 		p.Run.Table = append(slices.Clip(p.Run.Table), ref)
 		planned := syncs.PagePlanned{Plan: p.Plan, Table: p.Run.Table}
 		planned.Cursor = plan.Cursor{After: ref.Last, Listed: plan.Listed{Source: 1, Destination: 1}}
-		planned.Cursor.Findings.SourceMayHide = next.hidesDotFiles
+		if next.excludesListed {
+			planned.Cursor.Findings.Excluded = 1
+		}
 		if next.folderErr {
 			planned.FolderErrors = []plan.FolderError{{Folder: ref.Last}}
 		}

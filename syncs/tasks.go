@@ -78,7 +78,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 		counts["arrived"] = total.Arrived
 		counts["removed"] = total.Removed
 	}
-	if s.moves(run) || s.Spec.StableFor > 0 {
+	if s.moves(run) || s.Spec.Stability().Period > 0 {
 		counts[plan.Unstable.String()] = total.Done[plan.Unstable].Files
 	}
 	var done int64

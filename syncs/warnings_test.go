@@ -77,5 +77,5 @@ func TestWarnings(t *testing.T) {
 	expect(0, "destination was empty")
 	w.rules.Delete = ""
 	clear(w.source)
-	expect(1, "no source files are selected")
+	expect(1, "")
 }

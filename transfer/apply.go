@@ -179,6 +179,8 @@ func (m *machine) handleSending(ev Event) {
 	switch ev := ev.(type) {
 	case MovePrepared:
 		m.onMovePrepared(ev)
+	case SourceFresh:
+		m.onSourceFresh(ev)
 	case CopyFound:
 		m.onCopyFound(ev)
 	case RenamePlanned:

@@ -47,6 +47,29 @@ func (m *machine) onMovePrepared(ev MovePrepared) {
 	}
 }
 
+// onSourceFresh waits once for the source to become stable, without a slot. The move fails if the source changes.
+func (m *machine) onSourceFresh(ev SourceFresh) {
+	switch {
+	case !m.running():
+		return
+	case m.ObservedVersion == "":
+		m.ObservedVersion = ev.Version
+		m.StableAt = m.c.Now.Add(ev.Wait)
+	case m.ObservedVersion != ev.Version:
+		m.ObservedVersion = "" // a retry waits again
+		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "not moved: the file is still changing; try again once it is complete"))
+		return
+	}
+	m.Err = nil
+	m.halt()
+	m.queue(m.StableAt)
+}
+
+// AwaitsStableSource reports whether a move is waiting to see if its source is still changing.
+func (s *State) AwaitsStableSource() bool {
+	return s.Phase == PhaseQueued && !s.StableAt.IsZero() && s.NotBefore.Sub(s.StableAt).Abs() < time.Second
+}
+
 // onCopyFound accepts an existing destination file as the result.
 func (m *machine) onCopyFound(ev CopyFound) {
 	if !m.running() || !m.takeAsResult(ev.Validator, ev.Size) {

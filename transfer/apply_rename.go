@@ -49,6 +49,10 @@ func (m *machine) onNotRenamed(ev NotRenamed) {
 	case ev.Refused:
 		m.Phase = PhaseRunning
 		m.persist()
+		if m.Spec.Stability().ByAge { // unlike a rename, a copy must wait for a fresh file
+			m.do(PrepareMove{MustCopy: true})
+			return
+		}
 		m.beginCopy()
 	default:
 		m.halt()

@@ -322,18 +322,23 @@ func (m *machine) onChanged(ev *Opened) {
 		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "source changed %d times during the download", m.Changes))
 		return
 	}
-	usable := ev != nil && ev.Offset == 0
+	awaitsStable := m.Spec.Stability().Period > 0
+	usable := ev != nil && ev.Offset == 0 && !awaitsStable
 	if !usable {
 		// Stop all running operations first, so that nothing writes to the partial data while it is being removed.
 		m.do(Halt{})
 	}
 	m.dropGeneration()
 	m.Gen.Number++
-	if usable {
+	switch {
+	case usable:
 		m.newGeneration(*ev)
-		return
+	case awaitsStable: // the new version may still be incomplete
+		m.ObservedVersion = ""
+		m.do(PrepareMove{MustCopy: true})
+	default:
+		m.open()
 	}
-	m.open()
 }
 
 // planParts divides the content of a response into parts that the destination accepts.

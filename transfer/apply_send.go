@@ -247,7 +247,7 @@ func (m *machine) onAnswered(ev Answered) {
 		m.onSendFailed(SendFailed{Err: refusal, Unknown: true, Response: ev.Response, Body: ev.Body, BodySize: ev.BodySize})
 		return
 	}
-	m.Gen.Warning = cmp.Or(m.Gen.Warning, warning, ev.Warning)
+	m.Gen.Warning = cmp.Or(m.Gen.Warning, warning)
 	m.recordAttempt(ev.Response.StatusCode, nil)
 	m.Response = ev.Response
 	m.Answer = ev.Body

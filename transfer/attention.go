@@ -51,7 +51,7 @@ func (s *State) AttentionWarning() *errcode.Error {
 	if s.Phase != PhaseCompleted || warning == nil {
 		return nil
 	}
-	losesData := []errcode.Code{errcode.AttributesLost, errcode.NameCollision, errcode.SourceEmpty}
+	losesData := []errcode.Code{errcode.AttributesLost, errcode.NameCollision}
 	if warning.Code.IsContentWarning() || slices.Contains(losesData, warning.Code) {
 		return warning
 	}

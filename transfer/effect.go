@@ -65,8 +65,11 @@ type (
 	// Upload.Name is the protocol and Upload.ID is the URL. The response is Removed or RemoveFailed.
 	Remove struct{ Upload UploadRef }
 	// PrepareMove checks that a move's source and destination are different files, and compares an existing destination
-	// with the source. The response is MovePrepared, CopyFound or RenamePlanned.
-	PrepareMove struct{}
+	// with the source. The response is MovePrepared, SourceFresh, CopyFound or RenamePlanned.
+	PrepareMove struct {
+		// MustCopy is set if the source could not be renamed.
+		MustCopy bool
+	}
 	// RemoveSource verifies the copy and removes the source version that was copied. The response is SourceRemoved.
 	RemoveSource struct {
 		// Check is set if an earlier attempt may have been interrupted.

@@ -311,8 +311,6 @@ type (
 		Body     []byte
 		BodySize int64
 		CRC64    uint64
-		// Warning is set if the upload may not have done what the user intended.
-		Warning *errcode.Error
 	}
 	// SendFailed reports that an upload request failed.
 	SendFailed struct {
@@ -327,6 +325,12 @@ type (
 	}
 	// MovePrepared is the response to PrepareMove. Err is nil if the file can be copied.
 	MovePrepared struct{ Err *errcode.Error }
+	// SourceFresh is the response to PrepareMove if the source may still be changing. Version identifies its current
+	// version, which must stay the same for Wait.
+	SourceFresh struct {
+		Version string
+		Wait    time.Duration
+	}
 	// CopyFound is the response to PrepareMove if the destination already has the source's content.
 	CopyFound struct {
 		// Validator is the source's validator.
@@ -417,6 +421,7 @@ func (PartSent) event()          {}
 func (Answered) event()          {}
 func (SendFailed) event()        {}
 func (MovePrepared) event()      {}
+func (SourceFresh) event()       {}
 func (CopyFound) event()         {}
 func (RenamePlanned) event()     {}
 func (NotRenamed) event()        {}

@@ -55,7 +55,7 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 		return syncs.MountsChecked{Mounts: c.Run.Mounts, Disks: findDisks(w.cfg.Stores, c.Spec), Remotes: remotes}, nil
 	}
 	syncer.Mounts().AwaitRoots(ctx)
-	sample := func(folder string) []plan.Entry { return w.sampleIndex(ctx, c.Index, folder) }
+	sample := func(folder string) []plan.Entry { return sampleIndex(ctx, w.pages, c.Index, folder) }
 	known, folderErrs, failure := syncer.Mounts().Check(c.Run.Mounts, sample)
 	mounted := syncer.Mounts().Points()
 	w.confirmMounts = func(ctx context.Context) *errcode.Error {
@@ -101,8 +101,8 @@ const sampleSize = 100
 
 // sampleIndex returns up to sampleSize synced files under folder from the index. It stops early if part of the index is
 // unreadable.
-func (w *worker) sampleIndex(ctx context.Context, index plan.Table, folder string) (sample []plan.Entry) {
-	for page, err := range w.pages.Pages(ctx, index, pages.Query{After: folder}) {
+func sampleIndex(ctx context.Context, store *pages.Store, index plan.Table, folder string) (sample []plan.Entry) {
+	for page, err := range store.Pages(ctx, index, pages.Query{After: folder}) {
 		if err != nil {
 			break
 		}
@@ -133,7 +133,7 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders, repo
 	finished := syncs.FoldersFinished{FolderErrors: folderErrs}
 	if len(folderErrs) == 0 {
 		finished.Dropped = folders.Dropped(ctx)
-		finished.SourceMayHide, finished.FolderErrors = folders.RemoveSource(ctx, w.removedPaths(ctx, c.Done))
+		finished.FolderErrors = folders.RemoveSource(ctx, w.removedPaths(ctx, c.Done))
 	}
 	return finished
 }

@@ -69,6 +69,7 @@ func inInbox(t *testing.T, test func(*inbox)) {
 		in := &inbox{Bubble: b, from: server("from.example"), to: server("to.example"), room: never, status: http.StatusOK, taken: files{}}
 		in.spec = plan.Spec{Name: "s", Task: systemtest.HookTask()}
 		in.spec.RemoveSource = true
+		in.spec.StableFor = new(time.Duration(0))
 		in.spec.Template = request.Spec{Source: place.EndAt(in.from.url() + inboxDir), Destination: place.EndAt(in.to.url() + arrivalDir), Retries: 1}
 		test(in)
 	})

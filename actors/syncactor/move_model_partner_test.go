@@ -44,7 +44,7 @@ func (c *moveCase) partnerActs() {
 		c.write(name+".tmp", text, time.Now())
 		c.destroy(name)
 		c.from.rename(name+".tmp", name)
-	case kind == 4 && c.spec.StableFor > 0:
+	case kind == 4 && *c.spec.StableFor > 0:
 		c.writers++
 		// A piece with the size and the time of an earlier file would be stable by definition.
 		kept := preservedTime.Add(time.Duration(1+len(c.versions)) * time.Hour)
@@ -78,7 +78,7 @@ func (c *moveCase) writeSlowly(name, text string, more int, kept time.Time) {
 		return
 	}
 	c.versions[text].partial = true
-	time.AfterFunc(c.spec.StableFor*time.Duration(pick(c, 10, 50, 95))/100, func() {
+	time.AfterFunc(*c.spec.StableFor*time.Duration(pick(c, 10, 50, 95))/100, func() {
 		defer c.takeTurn()()
 		switch now := namesOf(c.from.files(), inboxDir, text); {
 		case c.ended:

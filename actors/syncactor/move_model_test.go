@@ -204,7 +204,7 @@ func (c *moveCase) chooseSettings() {
 	spec := plan.Spec{Name: "s", Task: systemtest.HookTask()}
 	spec.Template = request.Spec{Source: place.EndAt(c.from.url() + inboxDir), Destination: place.EndAt(c.to.url() + arrivalDir), Retries: 2}
 	spec.RemoveSource = true
-	spec.StableFor = pick(c, 0, 0, 5*time.Second, time.Minute)
+	spec.StableFor = new(pick(c, 0, 0, 5*time.Second, time.Minute))
 	spec.ArchiveDir = pick(c, "", "", c.from.url()+archiveDir)
 	if c.chance(3) {
 		spec.BackupSuffix = ".bak-{time}"
@@ -220,7 +220,7 @@ func (c *moveCase) chooseSettings() {
 	}
 	c.spec = spec
 	c.tell("from %s to %s, on demand %t, every %v, stable for %v, archive %q, backups %q, events %t",
-		c.from.url(), c.to.url(), c.onDemand, spec.Every, spec.StableFor, spec.ArchiveDir, spec.BackupDir+spec.BackupSuffix, spec.Task != nil)
+		c.from.url(), c.to.url(), c.onDemand, spec.Every, *spec.StableFor, spec.ArchiveDir, spec.BackupDir+spec.BackupSuffix, spec.Task != nil)
 }
 
 // takeTurn waits until nobody else acts. A mutex would stop virtual time.
@@ -296,7 +296,7 @@ func (c *moveCase) calmDown() {
 	c.stopRarity = 0
 	c.revive()
 	for c.writers > 0 && c.violation == "" {
-		c.wait(c.spec.StableFor)
+		c.wait(*c.spec.StableFor)
 	}
 	// An earlier file of the same name has to be announced and taken first.
 	for attempt := 1; c.run(nil) != syncs.StatusSucceeded || len(c.waiting()) > 0; attempt++ {

@@ -209,7 +209,7 @@ func TestMoveRemovesFolders(t *testing.T) {
 func TestRequestedRunWaitsOnceForStableFiles(t *testing.T) {
 	inBubble(t, func(f *fixture) {
 		f.put(f.from, tree{"done": "1", "growing": "1"})
-		f.settings.StableFor = time.Minute
+		f.settings.StableFor = new(time.Minute)
 		f.start()
 		f.mustSync(f.startSync())
 		entitytest.Settle(59 * time.Second)
@@ -236,7 +236,7 @@ func TestInboxTakesAFileInTheSecondPollAndIdlesCheaply(t *testing.T) {
 		}
 		f.put(f.from, tree{"a": "1"})
 		f.startMove(func(s *plan.Spec) {
-			s.StableFor = time.Minute
+			s.StableFor = new(time.Minute)
 			s.Every = time.Minute
 		})
 		f.mustSync(f.syncs.Create(f.Context(), &f.settings, false, false))

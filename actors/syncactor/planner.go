@@ -4,9 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
-	"sync/atomic"
 
-	"godwit/storage/backend"
 	"godwit/syncs/pages"
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
@@ -27,21 +25,10 @@ type planner struct {
 
 type yieldPage = func(*plan.Page, error) bool
 
-// all yields the plan, one page at a time, for a run that lists the entire source. See [syncs.StartPlan] for the
-// meaning of first.
-func (p *planner) all(ctx context.Context, first bool) iter.Seq2[*plan.Page, error] {
+// all yields the plan, one page at a time, for a run that lists the entire source.
+func (p *planner) all(ctx context.Context) iter.Seq2[*plan.Page, error] {
 	return func(yield yieldPage) {
-		var hides atomic.Bool
-		watched := backend.WatchDotFiles(ctx, func() { hides.Store(p.rules.Filter.WantsDotFiles()) })
-		p.merge(ctx, p.lister.ListSource(watched, p.input.From.After), p.index, func(page *plan.Page, err error) bool {
-			if err == nil && hides.Load() {
-				page.Next.Findings.SourceMayHide = true
-			}
-			if err == nil && first && len(p.index) == 0 && page.Next.Listed.Source == 0 {
-				page.Next.Findings.EmptySource = p.lister.IsEmptyLocalSource(ctx)
-			}
-			return yield(page, err)
-		})
+		p.merge(ctx, p.lister.ListSource(ctx, p.input.From.After), p.index, yield)
 	}
 }
 

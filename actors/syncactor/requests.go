@@ -94,6 +94,9 @@ func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.S
 	own.Template.SourceMount = cmp.Or(own.Template.SourceMount, found.Source.MountPoint)
 	own.Template.DestinationMount = cmp.Or(own.Template.DestinationMount, found.Destination.MountPoint)
 	if call.GetRun() {
+		if err := s.checkSourceDisk(ctx, &own); err != nil {
+			return nil, err
+		}
 		call.Disks = record.EncodeDisks(found)
 	}
 	sealed, err := record.SealSync(own.WithoutLongList(), syncAt(own.Name).Key(), s.Sealer)

@@ -119,6 +119,7 @@ func (c *waitingCase) chooseSettings(moves bool) {
 	}
 	if moves {
 		spec.RemoveSource = true
+		spec.StableFor = new(time.Duration(0))
 		spec.IfExists = request.IfExistsOverwrite
 	} else {
 		spec.Delete = pick(c, "", plan.DeleteOwn, plan.DeleteAll, plan.DeleteAll)

@@ -166,7 +166,7 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 	case transfer.Complete:
 		t.complete(ctx, e)
 	case transfer.PrepareMove:
-		t.prepareMove(ctx)
+		t.prepareMove(ctx, e)
 	case transfer.RemoveSource:
 		t.removeSource(ctx, e)
 	case transfer.Remove:

@@ -3,27 +3,33 @@ package transferactor
 import (
 	"context"
 
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
-// emptyInputCheck returns a function to call with the content's size before writing. The function returns a warning if
-// empty standard input is about to replace a non-empty file, since that often means that the program producing the
-// input failed. There is no warning if the user declared a size or checksum.
-func (t *transferActor) emptyInputCheck() func(ctx context.Context, size int64) *errcode.Error {
+// emptyInputCheck returns a function to call with the content's size before writing. The function fails with
+// source.empty if an empty stream would replace a file that has content, since the program that wrote the stream
+// probably failed. A declared size or checksum shows that the empty content is intended.
+func (t *transferActor) emptyInputCheck() func(ctx context.Context, size int64) error {
 	spec := &t.state.Spec
-	if !spec.Outgoing.Spooled || spec.Stream || !spec.Replaces() || spec.Size >= 0 || spec.HasChecksum() {
-		return func(context.Context, int64) *errcode.Error { return nil }
+	undeclared := spec.Outgoing.Spooled && !spec.Stream && spec.Size < 0 && !spec.HasChecksum()
+	if !undeclared || spec.IfExists == request.IfExistsSkip {
+		return func(context.Context, int64) error { return nil }
 	}
-	_, dst, err := t.cfg.Stores.Files(spec)
-	return func(ctx context.Context, size int64) *errcode.Error {
-		if err != nil || size != 0 {
+	at, replaces := t.writtenFile()
+	store, err := t.cfg.Stores.Destination(spec)
+	return func(ctx context.Context, size int64) error {
+		if err != nil || !replaces || size != 0 {
+			return nil //nolint:nilerr // the write reports it
+		}
+		switch old, err := store.Stat(ctx, at); {
+		case backend.IsTransient(err):
+			return err
+		case err != nil, old.Dir, old.Size == 0: // a write-only login cannot tell a new name from an existing one
 			return nil
 		}
-		old, err := dst.Backend.Stat(ctx, dst.At)
-		if err != nil || old.Size <= 0 {
-			return nil
-		}
-		return errcode.Errorf(errcode.SourceEmpty, "empty input replaced a file of %d bytes; "+
-			"to upload only if a command succeeds, use 'godwit put - URL -- COMMAND'", old.Size)
+		return errcode.Errorf(errcode.SourceEmpty, "not overwritten: the input is empty, but the existing file is not; "+
+			"check the program that wrote the input, or redirect from /dev/null to empty the file")
 	}
 }

@@ -43,13 +43,19 @@ func (t *transferActor) newerCheck() *newerCheck {
 		return nil
 	}
 	n := &newerCheck{submission: s.Submission(), stores: t.cfg.Stores, spec: s.Spec, tokens: s.ResultTokens(), replaceable: s.Replaceable}
-	n.at = backend.LocationOf(&n.spec, n.spec.Destination)
-	n.replaces = n.spec.Replaces()
-	if t.uploads() {
-		n.at.Place = place.Of(s.SendURL())
-		n.replaces = n.replaces || (n.putsOverHTTP() && s.WritesFile())
-	}
+	n.at, n.replaces = t.writtenFile()
 	return n
+}
+
+// writtenFile returns the file that the transfer writes, and reports whether an existing file would be overwritten.
+func (t *transferActor) writtenFile() (at backend.Location, replaces bool) {
+	s := &t.state
+	at = backend.LocationOf(&s.Spec, s.Spec.Destination)
+	if !t.uploads() {
+		return at, s.Spec.Replaces()
+	}
+	at.Place = place.Of(s.SendURL())
+	return at, s.Spec.Replaces() || (!at.Scheme().ServesFiles() && s.WritesFile())
 }
 
 // destinationSubmission returns the time at which the transfer was submitted, for deciding whether an existing

@@ -170,6 +170,10 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 			_ = resp.Body.Close()
 			return ev
 		}
+		if err := checkEmpty(c, resp.Size); err != nil {
+			_ = resp.Body.Close()
+			return storeFailed(err)
+		}
 		ev := page.judge(c, resp, transfer.Opened{
 			Response:     resp.Redacted,
 			Validator:    resp.Validator,
@@ -180,7 +184,6 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 			Checksum:     resp.Checksum,
 			ReportedSize: resp.ReportedSize,
 			Metadata:     resp.Metadata(),
-			Warning:      checkEmpty(c, resp.Size),
 		})
 		if !run.Keep(resp) {
 			return nil

@@ -18,7 +18,7 @@ import (
 
 // This file implements the effects for a move, which is a transfer that removes its source.
 
-func (t *transferActor) prepareMove(ctx actor.Context) {
+func (t *transferActor) prepareMove(ctx actor.Context, e transfer.PrepareMove) {
 	spec := &t.state.Spec
 	src, dst, err := t.cfg.Stores.Files(spec)
 	target := filecopy.Target{Backend: dst.Backend, At: dst.At}
@@ -27,10 +27,11 @@ func (t *transferActor) prepareMove(ctx actor.Context) {
 	target.Header = objectHeader(spec)
 	adopts := spec.IfExists == request.IfExistsFail
 	sums := spec.Checksums()
-	renames := t.state.TriesRename()
+	renames := t.state.TriesRename() && !e.MustCopy
 	probe := new(filemove.Probe)
 	t.io.moveProbe = probe
 	newer := t.newerCheck()
+	ifStable := t.stabilityCheck(src)
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil {
 			err = newer.move(c, src, renames)
@@ -46,19 +47,19 @@ func (t *transferActor) prepareMove(ctx actor.Context) {
 			return newer.yielded(err, transfer.MovePrepared{Err: backend.AsError(err)})
 		}
 		if proof == nil && renames {
-			return planRename(c, src, dst, target.Replace, sums)
+			return ifStable(c, planRename(c, src, dst, target.Replace, sums))
 		}
 		if proof == nil {
-			return transfer.MovePrepared{}
+			return ifStable(c, transfer.MovePrepared{})
 		}
-		return transfer.CopyFound{
+		return ifStable(c, transfer.CopyFound{
 			Validator: proof.Source.Validator,
 			Size:      proof.Source.Size,
 			CRC64:     proof.CRC64,
 			NoCRC64:   !proof.HasCRC64,
 			ETag:      proof.Copy.ETag,
 			Token:     proof.Copy.Token,
-		}
+		})
 	})
 }
 

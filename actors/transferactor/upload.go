@@ -59,13 +59,10 @@ func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 			if err := newer.destination(c, s.Size(), s.CRC64); err != nil {
 				return newer.yielded(err, s.Failed(c, err))
 			}
-			warning := checkEmpty(c, s.Size())
-			ev := s.Send(newer.forWrite(c, s.Size(), s.CRC64), e.From)
-			if answered, ok := ev.(transfer.Answered); ok {
-				answered.Warning = warning
-				return answered
+			if err := checkEmpty(c, s.Size()); err != nil {
+				return s.Failed(c, err)
 			}
-			return ev
+			return s.Send(newer.forWrite(c, s.Size(), s.CRC64), e.From)
 		})
 	case transfer.Digest:
 		digests := t.state.Digests()

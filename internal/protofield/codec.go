@@ -43,6 +43,8 @@ var (
 var builtIn = []Conversion{
 	{"", timeType, reflect.TypeFor[*timestamppb.Timestamp](), codec{encodeTime, decodeTime}},
 	Convert("", encodeDuration, (*durationpb.Duration).AsDuration),
+	convertOptional(durationpb.New, (*durationpb.Duration).AsDuration),
+	convertOptional(func(d time.Duration) *int64 { return new(d.Nanoseconds()) }, func(n *int64) time.Duration { return time.Duration(*n) }),
 	Convert("ms", time.Duration.Milliseconds, func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }),
 	Convert("ns", time.Duration.Nanoseconds, func(n int64) time.Duration { return time.Duration(n) }),
 	Convert("", func(s string) []byte { return []byte(s) }, func(b []byte) string { return string(b) }),
@@ -89,6 +91,21 @@ func decodeTime(to, from unsafe.Pointer) {
 	if stamp := *(**timestamppb.Timestamp)(from); stamp != nil {
 		*(*time.Time)(to) = stamp.AsTime()
 	}
+}
+
+// convertOptional returns a Conversion for a pointer, which distinguishes an unset field from a zero value.
+func convertOptional[V, F any](encode func(V) *F, decode func(*F) V) Conversion {
+	return Convert("", func(v *V) *F {
+		if v == nil {
+			return nil
+		}
+		return encode(*v)
+	}, func(f *F) *V {
+		if f == nil {
+			return nil
+		}
+		return new(decode(f))
+	})
 }
 
 func encodeDuration(d time.Duration) *durationpb.Duration {

@@ -13,6 +13,7 @@
 //   - A time maps to a Timestamp. A duration maps to a Duration, or to a numeric field whose name ends in _ms or
 //     _ns; the tag omits that suffix.
 //   - A zero value leaves a Timestamp, Duration, enum or optional field unset.
+//   - A pointer to a duration maps to a Duration or to an optional number of nanoseconds, which only nil leaves unset.
 //   - A struct maps to a message according to its own tags. Slices are converted element by element.
 //
 // A tag may have one modifier after a comma. "inline" flattens a struct's fields into the enclosing message.

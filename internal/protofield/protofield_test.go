@@ -165,7 +165,7 @@ func TestMismatchPanics(t *testing.T) {
 		Method string `option:"method,upper"`
 	}
 	type lostPresence struct {
-		MaxTime *time.Duration `option:"max_time"`
+		Connections *int `option:"connections"`
 	}
 	for name, use := range map[string]func(){
 		"missing":          useMapping[missing],

@@ -14,7 +14,6 @@ func (s *service) ComparePlaces(ctx context.Context, req *pb.ComparePlacesReques
 	out := shareStream(stream)
 	defer out.close()
 	announce := func(wait *pb.RetryWait) error { return out.send(&pb.ComparePlacesResponse{Wait: wait}) }
-	ctx = out.watchDotFiles(ctx, &pb.ComparePlacesResponse{HidesDotFiles: new(true)})
 	busy, retriesErr := retryPolicy(req, announce)
 	from, fromErr := s.locate(ctx, req.GetSource(), false, "source")
 	to, toErr := s.locate(ctx, req.GetDestination(), false, "destination")

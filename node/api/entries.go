@@ -35,7 +35,6 @@ func (s *service) ListEntries(ctx context.Context, req *pb.ListEntriesRequest, s
 	out := shareStream(stream)
 	defer out.close()
 	announce := func(wait *pb.RetryWait) error { return out.send(&pb.ListEntriesResponse{Wait: wait}) }
-	ctx = out.watchDotFiles(ctx, &pb.ListEntriesResponse{HidesDotFiles: new(true)})
 	list := func(ctx context.Context, send func(*pb.Entry) error) error {
 		return s.listEntries(ctx, req, announce, send)
 	}

@@ -22,7 +22,6 @@ func (s *service) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest, s
 	out := shareStream(stream)
 	defer out.close()
 	announce := func(wait *pb.RetryWait) error { return out.send(&pb.PlanRemovalResponse{Wait: wait}) }
-	ctx = out.watchDotFiles(ctx, &pb.PlanRemovalResponse{HidesDotFiles: new(true)})
 	busy, retriesErr := retryPolicy(req, announce)
 	at, placeErr := s.locate(ctx, req.GetPlace(), true, "place")
 	spec, specErr := translate.ToSelection(req.GetFilter(), req.GetConnections())

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"io"
 	"time"
 
@@ -61,11 +60,6 @@ func (s sharedStream[Response]) send(response *Response) error {
 	}
 	defer func() { s.idle <- stream }()
 	return stream.Send(response)
-}
-
-// watchDotFiles returns a context that sends notice on the stream if a listing finds that the server hides dot files.
-func (s sharedStream[Response]) watchDotFiles(ctx context.Context, notice *Response) context.Context {
-	return backend.WatchDotFiles(ctx, func() { _ = s.send(notice) }) // the next response reports a broken stream
 }
 
 // close waits for a write in progress, and makes later ones fail.

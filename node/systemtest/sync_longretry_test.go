@@ -334,6 +334,7 @@ func (a absence) check(t *testing.T) {
 	remote.leavesAt.Store(a.leavesAt)
 	template := &pb.Transfer{Source: from.end, Destination: to.end, RetryFor: durationpb.New(14 * 24 * time.Hour)}
 	want := &pb.Sync{Name: "s", Template: template, RemoveSource: a.move, Outbox: a.feed, Webhook: &pb.Webhook{Url: hook.URL}}
+	want.StableFor = durationpb.New(0)
 	if _, err := c.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: want, Run: true}); err != nil {
 		t.Fatal(err)
 	}

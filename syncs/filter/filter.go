@@ -2,7 +2,6 @@ package filter
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -97,13 +96,6 @@ func (s *Selection) SelectsPath(path string) bool {
 // SelectsDotFiles reports whether the patterns select arbitrary dotfiles in a folder. This matters because some servers
 // do not list them. The folder ends in a slash, or is "" for the root.
 func (s *Selection) SelectsDotFiles(folder string) bool { return s.SelectsPath(folder + ".-") }
-
-// WantsDotFiles reports whether the user may expect dot files to be selected. It returns false if they are excluded, or
-// if every include pattern requires an extension, as *.csv does.
-func (s *Selection) WantsDotFiles() bool {
-	mayMeanThem := func(text string) bool { return strings.Contains("/"+text, "/.") || path.Ext(text) == "" }
-	return !s.exclude.matches(".-") && (len(s.Include) == 0 || slices.ContainsFunc(s.Include, mayMeanThem))
-}
 
 // Lists reports whether Files contains exactly this path.
 func (f *Filter) Lists(path string) bool {

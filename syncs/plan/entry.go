@@ -138,7 +138,7 @@ type Entry struct {
 	FailedEarlier bool
 	// Variant distinguishes the transfer IDs when the same file needs more than one transfer.
 	Variant uint8
-	// Observation tracks how long the source file has been unchanged. It is nil unless --stable-for is set.
+	// Observation tracks how long the source file has been unchanged. It is nil unless the sync waits for that.
 	Observation *Observation
 }
 

@@ -65,4 +65,4 @@ func (o *Options) DeliversOnce() bool { return o.RemoveSource || o.Outbox }
 func (r *Rules) LooksUp() bool { return r.RemoveSource || r.Partial }
 
 // CopiesListedVersion reports whether the sync postpones files that change between being listed and being copied.
-func (r *Rules) CopiesListedVersion() bool { return r.DeliversOnce() || r.StableFor > 0 }
+func (r *Rules) CopiesListedVersion() bool { return r.DeliversOnce() || r.Stability.Period > 0 }

@@ -122,8 +122,8 @@ type Rules struct {
 	AwaitsEvents bool
 	// Renames is set if files are moved by renaming them where possible.
 	Renames bool
-	// StableFor is how long a source file must be unchanged before it is copied. If it is nonzero, Now must be set.
-	StableFor time.Duration
+	// Stability is how long a source file must be unchanged before it is copied. If it is nonzero, Now must be set.
+	Stability request.Stability
 	Now       func() time.Time
 }
 

@@ -58,8 +58,9 @@ type Spec struct {
 	Links     LinkMode `option:"links"`
 	// Perms enables copying permission bits.
 	Perms bool `option:"perms"`
-	// StableFor is how long a source file must be unchanged before it is copied. Zero disables the wait.
-	StableFor time.Duration `option:"stable_for"`
+	// StableFor is how long a source file must be unchanged before it is copied. Zero disables the wait, and nil
+	// selects the default; see [Spec.Stability].
+	StableFor *time.Duration `api:"stable_for" record:"stable_for_ns"`
 	// DryRun reports what would be done without changing any files or saved state.
 	DryRun bool `record:"dry_run"`
 	// Checksums maps paths to expected checksums.
@@ -237,7 +238,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		MayHaveRecipient:  s.mayHaveRecipient(),
 		AwaitsEvents:      s.AwaitsEvents(),
 		Renames:           s.renamesFiles(),
-		StableFor:         s.StableFor,
+		Stability:         s.Stability(),
 	}
 }
 
@@ -264,7 +265,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
 	// Some file servers report size 0 for every file, which must not be used as the expected size.
 	sized := e.Source != nil && (e.Source.Size != 0 || !f.Source.Scheme().ReadsUnchecked())
-	if (s.DeliversOnce() || s.StableFor > 0) && sized && !f.IgnoreSize {
+	if (s.DeliversOnce() || s.Stability().Period > 0) && sized && !f.IgnoreSize {
 		// Require the listed size, so that a file that is still being written fails instead of being copied incomplete.
 		f.Size = max(e.Source.Size, content.UnknownSize)
 	}

@@ -4,14 +4,11 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
-
-const maxStableFor = 30 * 24 * time.Hour
 
 func normalizeMove(s *Spec) *errcode.Error {
 	const field = "remove_source"
@@ -74,12 +71,13 @@ func normalizeArchiveDir(s *Spec) *errcode.Error {
 	return nil
 }
 
-func checkStableFor(s *Spec) *errcode.Error {
-	if s.StableFor < 0 || s.StableFor > maxStableFor {
-		return errcode.Invalid(errcode.Duration, "stable_for", "duration must be between 0 and 30 days")
-	}
-	return nil
+// Stability returns how long a source file must be unchanged. A marker file shows that its files are complete, so they
+// do not wait by default.
+func (s *Spec) Stability() request.Stability {
+	return request.StabilityOf(s.StableFor, s.Template.Source.Scheme(), s.RemoveSource && s.DoneFile == "")
 }
+
+func checkStableFor(s *Spec) *errcode.Error { return s.Stability().Check("stable_for") }
 
 func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Error {
 	switch {
@@ -138,7 +136,8 @@ func (s *Spec) RenamesFolders() bool {
 		filter.Include = nil
 	}
 	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
-	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0 || s.DoneFile != ""
+	waits := s.StableFor != nil && *s.StableFor > 0
+	examinesFiles := s.Task != nil || waits || len(s.Checksums) > 0 || s.DoneFile != ""
 	// If one folder contains the other, a rename could move the source or destination itself.
 	return s.MayRename() && movesAll && !examinesFiles && !s.Nested()
 }

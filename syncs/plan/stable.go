@@ -23,22 +23,22 @@ func (r *Rules) SourceChanged(before, now content.Version) bool {
 	return before.Compare(&now) == content.Unequal
 }
 
-// grace returns how long the sync waits for a file that has been unchanged for almost StableFor. Without it, a sync
-// whose interval equals StableFor would often just miss a file and postpone it for a whole interval.
-func (r *Rules) grace() time.Duration { return min(r.StableFor/4, maxGrace) }
+// grace returns how long the sync waits for a file that has been unchanged for almost long enough. Without it, a sync
+// whose interval equals that period would often just miss a file and postpone it for a whole interval.
+func (r *Rules) grace() time.Duration { return min(r.Stability.Period/4, maxGrace) }
 
 // StableIn returns how much longer the source file must stay unchanged before it can be copied.
 func (r *Rules) StableIn(e *Entry) time.Duration {
-	if r.StableFor == 0 || e.Observation == nil {
+	if r.Stability.Period == 0 || e.Observation == nil {
 		return 0
 	}
-	return min(r.StableFor-r.Now().Sub(e.Observation.Since), r.grace())
+	return min(r.Stability.Period-r.Now().Sub(e.Observation.Since), r.grace())
 }
 
 // checkStable records the current version of the source file and reports whether it has been unchanged for long enough,
-// or nearly so.
+// or nearly so. Where the file's age counts too, it leaves the decision to the copy, which knows the server's clock.
 func (r *Rules) checkStable(e *Entry) bool {
-	if r.StableFor == 0 || e.hasSyncedSource() || r.Filter.Done.Matches(e.Path) {
+	if r.Stability.Period == 0 || e.hasSyncedSource() || r.Filter.Done.Matches(e.Path) {
 		e.Observation = nil
 		return true
 	}
@@ -46,7 +46,12 @@ func (r *Rules) checkStable(e *Entry) bool {
 	if s := e.Observation; s == nil || s.Version.Compare(e.Source) == content.Unequal || s.Since.After(now.Add(ClockMargin)) {
 		e.Observation = &Observation{Version: *e.Source, Since: now.UTC()}
 	}
-	return now.Sub(e.Observation.Since) >= r.StableFor-r.grace()
+	return r.Stability.ByAge || r.IsNearlyStable(e)
+}
+
+// IsNearlyStable reports whether the source file was seen unchanged for so long that a copy can wait for the rest.
+func (r *Rules) IsNearlyStable(e *Entry) bool {
+	return e.Observation != nil && r.Now().Sub(e.Observation.Since) >= r.Stability.Period-r.grace()
 }
 
 // Postpone defers copying e because its source has just changed.

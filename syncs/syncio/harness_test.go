@@ -223,7 +223,7 @@ func newPair(t *testing.T, source, destination string) *pair {
 		Direction:   request.DirectionTo(p.to.Place),
 	}
 	template.Retries = request.DefaultRetries
-	p.spec = plan.Spec{Name: "test", Template: template, Delete: plan.DeleteOwn}
+	p.spec = plan.Spec{Name: "test", Template: template, Delete: plan.DeleteOwn, StableFor: new(time.Duration(0))}
 	return p
 }
 

@@ -79,14 +79,6 @@ func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[plan.Fil
 	})
 }
 
-// IsEmptyLocalSource reports whether the source is a local folder with nothing to copy, even without the filter.
-func (l *Lister) IsEmptyLocalSource(ctx context.Context) bool {
-	ls := l.newListing(l.source, "", func(plan.File) bool { return false })
-	ls.filter = &filter.Selection{}
-	ls.folders = l.rules.EmptyDirs
-	return l.source.Scheme.IsLocal() && ls.list(ctx) == nil && !ls.begun
-}
-
 // ListDestination is like [Lister.ListSource], but lists the destination. A missing destination is
 // treated as empty.
 func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[plan.File] {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -115,9 +116,14 @@ func (x *side) hasLost(folder string, sample func(folder string) []plan.Entry) b
 	if len(entries) == 0 { // no files to check until the first run finishes
 		return folder == ""
 	}
+	return AreMissing(x.Name(""), entries)
+}
+
+// AreMissing reports whether at least half of the entries are missing from a local folder.
+func AreMissing(folder string, entries []plan.Entry) bool {
 	missing := 0
 	for _, e := range entries {
-		if _, err := os.Lstat(x.Name(e.Path)); err != nil {
+		if _, err := os.Lstat(filepath.Join(folder, e.Path)); err != nil {
 			missing++
 		}
 	}

@@ -58,23 +58,22 @@ func (m move) isEmptied(l *Lister, err *errcode.Error) bool {
 
 // RemoveSource removes empty folders from the source, if the sync is configured to do so. With a filter, it removes
 // only folders that contained removed files, and never the source folder itself. A leftover folder is harmless, so an
-// error is reported only if the server stays busy. mayHide reports whether the server's listings may omit files that
-// should be moved.
-func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool, _ []plan.FolderError) {
+// error is reported only if the server stays busy.
+func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) []plan.FolderError {
 	x := f.source
 	if !f.rules.RemoveSourceDirs {
-		return false, nil
+		return nil
 	}
 	ctx = f.guard.fence(ctx)
 	markers, err := f.markersAbove(ctx, removed)
 	if backend.IsBusy(err) {
-		return false, []plan.FolderError{{Err: backend.AsError(err)}}
+		return []plan.FolderError{{Err: backend.AsError(err)}}
 	}
 	var folders map[string]bool
 	if f.rules.Filter.Restricts() {
 		folders = foldersAbove(removed)
 	} else if folders, err = f.listSource(ctx); err != nil {
-		return false, []plan.FolderError{{Err: backend.AsError(err)}}
+		return []plan.FolderError{{Err: backend.AsError(err)}}
 	}
 	for folder := range markers {
 		folders[folder] = true
@@ -89,14 +88,14 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		}
 		switch {
 		case backend.IsBusy(err):
-			return false, []plan.FolderError{{Folder: folder, Err: backend.AsError(err)}}
+			return []plan.FolderError{{Folder: folder, Err: backend.AsError(err)}}
 		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
 			// If the server omits hidden files from this folder's listing, it does so in every folder, so skip the
 			// remaining folders.
-			return true, nil
+			return nil
 		}
 	}
-	return false, nil
+	return nil
 }
 
 // foldersAbove returns the folders that contain any of the paths, except for the root.

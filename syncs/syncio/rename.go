@@ -54,6 +54,11 @@ func (r renamer) renameOrCopy(ctx context.Context, e *plan.Entry) error {
 			return r.preparer.explainObstacle(ctx, e, err)
 		}
 	}
+	if r.rules.Stability.ByAge && r.rules.Renames && e.Source.Kind == content.Regular {
+		if err := r.stability.awaitStable(ctx, e); err != nil || e.Action != plan.Copy {
+			return err
+		}
+	}
 	return r.copy(ctx, e)
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
+	"godwit/storage/filemove"
 	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
@@ -27,8 +28,20 @@ func (s *stability) confirmStable(ctx context.Context, e *plan.Entry) error {
 	if s.policy.awaitsWriter(ctx, s.source.movable(e.Path)) {
 		return s.leaveUnstable(ctx, e, *e.Source)
 	}
-	if s.rules.StableFor == 0 {
+	switch stability := s.rules.Stability; {
+	case stability.Period == 0:
 		return nil
+	case stability.ByAge && s.rules.Renames && e.Action == plan.Copy:
+		return nil // a rename loses nothing; the renamer checks a file that must be copied after all
+	}
+	return s.awaitStable(ctx, e)
+}
+
+// awaitStable postpones the entry unless its source is old, or has been unchanged since it was first seen long enough
+// ago.
+func (s *stability) awaitStable(ctx context.Context, e *plan.Entry) error {
+	if s.rules.Stability.ByAge && !s.rules.IsNearlyStable(e) {
+		return s.postponeIfFresh(ctx, e)
 	}
 	if wait := s.rules.StableIn(e); wait > 0 {
 		s.attempt.item.Disconnect()
@@ -40,6 +53,29 @@ func (s *stability) confirmStable(ctx context.Context, e *plan.Entry) error {
 		}
 	}
 	return s.postponeIfChanged(ctx, e)
+}
+
+// postponeIfFresh postpones the entry unless its source has the planned version and is old enough.
+func (s *stability) postponeIfFresh(ctx context.Context, e *plan.Entry) error {
+	// Do not use the listed time, which may be in another time zone than the server's clock.
+	info, err := s.source.Backend.Stat(ctx, s.source.At(e.Path))
+	if err != nil {
+		return s.reader.sourceFailed(ctx, e, err)
+	}
+	now := s.source.Refined(e.Source, info)
+	if s.isUnplanned(e, now) {
+		return s.leaveUnstable(ctx, e, now)
+	}
+	age, err := filemove.Age(ctx, s.source.movable(e.Path), &now)
+	if err != nil || age >= s.rules.Stability.Period {
+		return err
+	}
+	observed := e.Observation
+	err = s.leaveUnstable(ctx, e, *e.Source)
+	if observed != nil && e.Outcome == plan.Unstable {
+		e.Observation = observed // or frequent runs would never move a file whose age is unknown
+	}
+	return err
 }
 
 // postponeIfChanged postpones the entry unless its source still has the planned version.

@@ -125,8 +125,8 @@ const (
 	// MaxAhead is the maximum clock skew, including time zone errors. Timestamps further in the future are assumed to have been
 	// set deliberately.
 	MaxAhead = 24 * time.Hour
-	// maxBehind is the maximum amount by which a timestamp can appear too old because the server's time zone is unknown.
-	maxBehind = 13 * time.Hour
+	// MaxBehind is the maximum amount by which a timestamp can appear too old because the server's time zone is unknown.
+	MaxBehind = 13 * time.Hour
 )
 
 // Stable reports whether any later change to the file would also change its version. This is not true of a file that was just
@@ -135,7 +135,7 @@ func (v *Version) Stable(scheme place.Scheme) bool {
 	age := v.Seen.Sub(v.ModTime)
 	switch {
 	case v.Coarse():
-		return age >= v.Precision+maxBehind
+		return age >= v.Precision+MaxBehind
 	case v.ETag == "":
 		return !v.ModTime.IsZero() && age >= strongAge
 	case scheme.IsStore(), scheme.Hashes, v.ModTime.IsZero():

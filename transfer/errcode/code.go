@@ -223,11 +223,9 @@ const (
 	SyncSilent      Code = "sync.silent"
 
 	DestEmptied    Code = "sync.dest_emptied"
-	HiddenFiles    Code = "sync.hidden_files"
 	LinksSkipped   Code = "sync.links_skipped"
 	ListedExcluded Code = "sync.listed_excluded"
 	NotDeleted     Code = "sync.not_deleted"
-	SourceEmptied  Code = "sync.source_emptied"
 
 	Attention       Code = "attention.expired"
 	Unsatisfied     Code = "completion.unsatisfied"

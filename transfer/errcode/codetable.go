@@ -154,7 +154,7 @@ var codeTable = [...]Info{
 	{NotRemoved, Permanent, "FORBIDDEN", exitFailed, 502, "Check that you can delete the source, then run the command again. An intact copy is reused."},
 	{SourceCommand, Permanent, "UNKNOWN", exitFailed, 502, "See the command's own error output. The destination is unchanged."},
 	{InputLost, Permanent, "UNKNOWN", exitFailed, 502, "Run the command again."},
-	{SourceEmpty, Permanent, "UNKNOWN", exitFailed, 502, "Warning only. Check whether the program that wrote the input failed."},
+	{SourceEmpty, Permanent, "UNKNOWN", exitFailed, 502, "Check whether the program that wrote the input failed. To store an empty file, redirect the input from one."},
 	{AttributesLost, Permanent, "UNKNOWN", exitFailed, 502, "Warning only. To keep attributes, copy objects instead, or move them within one store."},
 	{TimeNotKept, Permanent, "UNKNOWN", exitFailed, 502, "Warning only. Most WebDAV servers cannot set modification times."},
 	{NotRenamed, Permanent, "UNKNOWN", exitFailed, 502, "Warning only. Check the owner and permissions of the copied file."},
@@ -214,11 +214,9 @@ var codeTable = [...]Info{
 	{SyncSilent, Permanent, "TIMEOUT", exitFailed, 409, "Check that the source still receives files."},
 
 	{DestEmptied, Permanent, "UNKNOWN", exitFailed, 409, "Find out what removed the earlier copies."},
-	{HiddenFiles, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Copy dotfiles by URL, or exclude them."},
 	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Follow, keep or exclude symbolic links."},
 	{ListedExcluded, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Change the filter or the list."},
 	{NotDeleted, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. See 'godwit sync report NAME --only skipped'."},
-	{SourceEmptied, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Check the source path and that its disk is mounted."},
 
 	{Attention, Permanent, "TIMEOUT", exitFailed, 502, "Retry with a valid URL or credentials."},
 	{Unsatisfied, Permanent, "UNKNOWN", exitFailed, 500, "Fix the failed members, then run 'godwit completion retry ID'."},

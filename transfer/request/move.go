@@ -1,6 +1,8 @@
 package request
 
 import (
+	"cmp"
+
 	"godwit/transfer/errcode"
 	"godwit/transfer/sasurl"
 )
@@ -10,6 +12,8 @@ func checkMove(s *Spec) *errcode.Error {
 	from := s.Source.Scheme()
 	to := s.Destination.Scheme()
 	switch {
+	case !s.RemoveSource && s.StableFor != nil:
+		return errcode.Invalid(errcode.Field, "stableFor", "option requires removeSource")
 	case !s.RemoveSource:
 		return nil
 	case s.Source.IsZero(), s.Outgoing.Spooled:
@@ -25,7 +29,7 @@ func checkMove(s *Spec) *errcode.Error {
 	case len(s.Mirrors) > 0, !s.ContinueFrom.IsZero():
 		return errcode.Invalid(errcode.Field, "removeSource", "move cannot be used with --continue or mirrors")
 	}
-	return CheckMoveOptions(s, "removeSource")
+	return cmp.Or(CheckMoveOptions(s, "removeSource"), s.Stability().Check("stableFor"))
 }
 
 // CheckMoveOptions rejects options that make it unsafe for a transfer or sync to remove its source.

@@ -114,6 +114,8 @@ type Spec struct {
 	NoMetadata bool `option:"no_metadata" template:"no_metadata"`
 	// RemoveSource removes the source once its copy is durable.
 	RemoveSource bool `option:"remove_source"`
+	// StableFor is how long a move waits to see that its source is unchanged, or nil for the default; see [Stability].
+	StableFor *time.Duration `api:"stable_for" record:"stable_for_ns"`
 	// KeepIdentical accepts an existing destination that has the same content as the source; see
 	// [Spec.ComparesExisting].
 	KeepIdentical bool `option:"keep_identical"`

@@ -72,6 +72,7 @@ class Options(FetchOptions, total=False):
     remove_source: bool
     replace_other_url: bool
     resolver: Object
+    stable_for: Duration
     start_time: datetime.datetime | str
     upload: Object
     webhook: Object

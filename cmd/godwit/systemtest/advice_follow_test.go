@@ -38,7 +38,7 @@ func TestAdviceLeadsToSuccess(t *testing.T) {
 		{"remote create partner sftp://bob:old@$SFTP/~/ --host-key $KEY", "get partner:folder/f copy", ""},
 		{"", "mv s3://one/folder moved", ""},
 		{"", "cp s3://one/folder copied", ""},
-		{"", "mv sftp://bob:sesame@$SFTP/~/folder moved --host-key $KEY", ""},
+		{"", "mv sftp://bob:sesame@$SFTP/~/folder moved --stable-for 0 --host-key $KEY", ""},
 	} {
 		t.Run(c.command, func(t *testing.T) {
 			w := newCopyWorld(t)

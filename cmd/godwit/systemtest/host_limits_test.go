@@ -88,7 +88,7 @@ func TestEveryCommandKeepsToHostConnections(t *testing.T) {
 				"cp @a/*/f3* last/",
 				"cp @b/f* copied/",
 				"cp -r in @c",
-				"mv -r @c moved",
+				"mv -r @c moved --stable-for 0",
 				"rm -r --yes @a",
 			} {
 				args := strings.Fields(strings.ReplaceAll(line, "@", url))

@@ -40,12 +40,12 @@ const (
 func moveArgs(t *testing.T, command, from, to string) []string {
 	switch command {
 	case "mv":
-		return []string{"mv", from + "/a.csv", to + "/"}
+		return []string{"mv", from + "/a.csv", to + "/", "--stable-for=0"}
 	case "mv -r":
-		return []string{"mv", "-r", from + "/", to + "/", "--include", "*"}
+		return []string{"mv", "-r", from + "/", to + "/", "--include", "*", "--stable-for=0"}
 	}
 	accept := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
-	return []string{"sync", from, to, "--remove-source", "--webhook", "http://" + listenLocally(t, accept)}
+	return []string{"sync", from, to, "--remove-source", "--stable-for=0", "--webhook", "http://" + listenLocally(t, accept)}
 }
 
 // damage changes one byte of the content that passes through it, as often as it is told.
@@ -425,7 +425,7 @@ func TestSourceThatAnotherMoverTakes(t *testing.T) {
 			writeFiles(t, dir, map[string]string{"in/a.csv": soundText})
 			root.Store(&dir)
 			to := t.TempDir()
-			args := []string{"sync", url + "in", to, "--remove-source"}
+			args := []string{"sync", url + "in", to, "--remove-source", "--stable-for=0"}
 			if c.archive {
 				args = append(args, "--archive-dir", url+"old")
 			}
@@ -450,5 +450,5 @@ func TestFileThatAnotherMoverHasSetAsideIsLeftToIt(t *testing.T) {
 	})
 	root.Store(&dir)
 	writeFiles(t, dir, map[string]string{aside: soundText})
-	newCopyWorld(t).exits(t, 0, "sync", url, t.TempDir(), "--remove-source")
+	newCopyWorld(t).exits(t, 0, "sync", url, t.TempDir(), "--remove-source", "--stable-for=0")
 }

@@ -58,7 +58,7 @@ func TestMoveWithinOnePlaceIsARename(t *testing.T) {
 
 func TestMoveCopiesIfRenamesAreRefused(t *testing.T) {
 	w := newCopyWorld(t)
-	for _, args := range []string{"mv @in/b @out/b", "mv -r @in @out"} {
+	for _, args := range []string{"mv @in/b @out/b --stable-for 0", "mv -r @in @out --stable-for 0"} {
 		dir, url := ftpInbox(t, func(command, argument string) string {
 			if command == "RNFR" && !strings.Contains(argument, "out/") {
 				return "550 Permission denied"

@@ -35,7 +35,7 @@ func TestMoveRemovesOnlyProvenSources(t *testing.T) {
 				move := func(text string, code int, arrived string, stays bool, flags ...string) {
 					t.Helper()
 					from.Put(name, []byte(text))
-					w.exits(t, code, slices.Concat([]string{"mv", from.URL + name, to.URL, "--retries=0"}, from.Flags, to.Flags, flags)...)
+					w.exits(t, code, slices.Concat([]string{"mv", from.URL + name, to.URL, "--retries=0", "--stable-for=0"}, from.Flags, to.Flags, flags)...)
 					if got := string(to.Get(name)); got != arrived {
 						t.Errorf("the destination has %q, want %q", got, arrived)
 					}
@@ -93,7 +93,7 @@ func TestMoveAfterRefusedRemoval(t *testing.T) {
 	}
 	other := ftptest.New(t, dir) // within one server, the file would be renamed
 	login := "ftp://" + ftptest.User + ":" + ftptest.Password + "@"
-	args := []string{"mv", login + server.Addr + "/source", login + other.Addr + "/copy", "--if-exists=overwrite"}
+	args := []string{"mv", login + server.Addr + "/source", login + other.Addr + "/copy", "--if-exists=overwrite", "--stable-for=0"}
 	for _, losesCopy := range []bool{false, true} {
 		if err := os.WriteFile(dir+"/source", []byte("one"), 0o600); err != nil {
 			t.Fatal(err)
@@ -136,7 +136,7 @@ func TestMoveKeepsTheLastCopy(t *testing.T) {
 			}
 			return ""
 		})
-		out := w.exits(t, code, "mv", flag, url+"*.csv", to)
+		out := w.exits(t, code, "mv", flag, url+"*.csv", to, "--stable-for=0")
 		if left := filesIn(t, dir); left["a.csv"] != "one" || !strings.Contains(out, "source not removed") {
 			t.Errorf("%s leaves %q\n%s", flag, left, out)
 		}
@@ -155,7 +155,7 @@ func TestMoveThatWasInterruptedWithItsSourceAside(t *testing.T) {
 	to := t.TempDir()
 	move := func(code int, pattern string) {
 		t.Helper()
-		w.exits(t, code, "mv", url+pattern, to, "--retries=0", "--if-exists=overwrite")
+		w.exits(t, code, "mv", url+pattern, to, "--stable-for=0", "--retries=0", "--if-exists=overwrite")
 	}
 	interrupt := func() {
 		writeFiles(t, dir, map[string]string{"a.csv": "one"})
@@ -191,7 +191,7 @@ func TestMoveToProtectedArchive(t *testing.T) {
 		}
 		return ""
 	})
-	out := newCopyWorld(t).exits(t, 7, "mv", "-r", url, t.TempDir(), "--archive-dir", url+"old")
+	out := newCopyWorld(t).exits(t, 7, "mv", "-r", url, t.TempDir(), "--archive-dir", url+"old", "--stable-for=0")
 	if filesIn(t, dir)["a.csv"] != "one" || !strings.Contains(out, "/old/: ") || !strings.Contains(out, "change --archive-dir") {
 		t.Errorf("the source has %q\n%s", filesIn(t, dir), out)
 	}
@@ -269,8 +269,8 @@ func TestMoveAdviceAfterLateChange(t *testing.T) {
 		})
 		changing.Store(&dir)
 		to := t.TempDir()
-		out := w.exits(t, code, "mv", flag, url+"*.csv", to)
-		w.exits(t, 0, "mv", flag, url+"*.csv", to, "--if-exists=overwrite")
+		out := w.exits(t, code, "mv", flag, url+"*.csv", to, "--stable-for=0")
+		w.exits(t, 0, "mv", flag, url+"*.csv", to, "--stable-for=0", "--if-exists=overwrite")
 		if got := filesIn(t, to); got["a.csv"] != "another" || !strings.Contains(out, "--if-exists overwrite") {
 			t.Errorf("%s moves %q\n%s", flag, got, out)
 		}
@@ -283,7 +283,7 @@ func TestMoveOfListedURLs(t *testing.T) {
 	lists := t.TempDir()
 	to := t.TempDir()
 	writeFiles(t, lists, map[string]string{"inside": url + "a.csv", "outside": "ftp://127.0.0.1:1/a.csv"})
-	w.exits(t, 0, "sync", "create", "in", url, to, "--remove-source")
+	w.exits(t, 0, "sync", "create", "in", url, to, "--remove-source", "--stable-for=0")
 	w.exits(t, 2, "sync", "run", "in", "--files-from", lists+"/outside")
 	w.exits(t, 0, "sync", "run", "in", "--files-from", lists+"/inside")
 	if got := filesIn(t, to); got["a.csv"] != "one" {
@@ -298,7 +298,7 @@ func TestMoveToArchiveWithoutRenames(t *testing.T) {
 		}
 		return ""
 	})
-	out := newCopyWorld(t).exits(t, 7, "mv", "-r", url, t.TempDir(), "--archive-dir", url+"old")
+	out := newCopyWorld(t).exits(t, 7, "mv", "-r", url, t.TempDir(), "--archive-dir", url+"old", "--stable-for=0")
 	if !strings.Contains(out, "cannot archive: server does not allow renaming") {
 		t.Errorf(`mv --archive-dir without renames printed %q, want "cannot archive: server does not allow renaming" in it`, out)
 	}
@@ -317,7 +317,7 @@ func TestMoveOnServerThatRefusesNames(t *testing.T) {
 	}
 	w := newCopyWorld(t)
 	dir, url := refuse("/.")
-	w.exits(t, 0, "sync", url+"in", t.TempDir(), "--archive-dir", url+"old")
+	w.exits(t, 0, "sync", url+"in", t.TempDir(), "--archive-dir", url+"old", "--stable-for=0")
 	if got := filesIn(t, dir); got["old/b.csv"] != "two" || len(got) != 2 {
 		t.Errorf("the server has %q", got)
 	}
@@ -326,10 +326,10 @@ func TestMoveOnServerThatRefusesNames(t *testing.T) {
 	}
 
 	_, url = refuse("godwit")
-	if out := w.exits(t, 1, "sync", url+"in", t.TempDir(), "--archive-dir", url+"old"); !strings.Contains(out, "--archive-dir inside") {
+	if out := w.exits(t, 1, "sync", url+"in", t.TempDir(), "--archive-dir", url+"old", "--stable-for=0"); !strings.Contains(out, "--archive-dir inside") {
 		t.Errorf(`sync on a server that refuses names with godwit printed %q, want "--archive-dir inside" in it`, out)
 	}
-	w.exits(t, 0, "sync", url+"in", t.TempDir(), "--archive-dir", url+"in/old")
+	w.exits(t, 0, "sync", url+"in", t.TempDir(), "--archive-dir", url+"in/old", "--stable-for=0")
 }
 
 func TestMoveExplainsSuffixWithoutTime(t *testing.T) {

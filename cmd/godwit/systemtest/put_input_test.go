@@ -159,7 +159,7 @@ func TestInterruptedPutWaitsForItsCommand(t *testing.T) {
 	}
 }
 
-func TestEmptyInputThatReplacesAFileNeedsAttention(t *testing.T) {
+func TestEmptyPipeDoesNotReplaceAFile(t *testing.T) {
 	speedtest.Full(t)
 	if speedtest.Fork(t) {
 		return
@@ -167,36 +167,38 @@ func TestEmptyInputThatReplacesAFileNeedsAttention(t *testing.T) {
 	const emptyMD5 = "--checksum=md5:d41d8cd98f00b204e9800998ecf8427e"
 	w := newCopyWorld(t)
 	for _, to := range placetest.Destinations(t, t.TempDir(), w.s3) {
-		if to.Kind == "http" || to.Kind == "file" {
+		if to.Kind == "file" {
 			continue
 		}
 		for _, step := range []struct {
 			name, input string
 			args        []string
-			warns       bool
+			code        int
+			want        string
 		}{
 			{name: "new file"},
 			{name: "empty file"},
-			{name: "content", input: "dump"},
-			{name: "less content", input: "d"},
-			{name: "skipped", args: []string{"--if-exists=skip"}},
+			{name: "content", input: "dump", want: "dump"},
+			{name: "failed backup", code: 1, want: "dump"},
+			{name: "less content", input: "d", want: "d"},
+			{name: "skipped", args: []string{"--if-exists=skip"}, want: "d"},
 			{name: "declared", args: []string{emptyMD5}},
-			{name: "content again", input: "dump"},
+			{name: "content again", input: "dump", want: "dump"},
 			{name: "command", args: []string{"--", "true"}},
-			{name: "backup", input: "dump"},
-			{name: "lost backup", warns: true},
 		} {
-			args := []string{"-q", "-", to.URL + "dump", "--if-exists=overwrite"}
+			args := []string{"-q", "-", to.URL + "dump"}
+			if to.Kind != "http" {
+				args = append(args, "--if-exists=overwrite")
+			} else if step.name == "skipped" {
+				continue
+			}
 			for _, flag := range to.Flags {
 				args = append(args, strings.Replace(flag, "--dest-", "--", 1))
 			}
-			out := w.put(t, 0, step.input, append(args, step.args...)...)
-			if strings.Contains(out, "put - URL -- COMMAND") != step.warns {
-				t.Errorf("%s, %s: got the output %q, want a warning: %t", to.Kind, step.name, out, step.warns)
+			out := w.put(t, step.code, step.input, append(args, step.args...)...)
+			if got := string(to.Get("dump")); got != step.want || strings.Contains(out, "[source.empty]") != (step.code != 0) {
+				t.Errorf("%s, %s: the file has %q, want %q\n%s", to.Kind, step.name, got, step.want, out)
 			}
 		}
-	}
-	if got := w.godwit(t, 0, "transfer", "ls", "--needs-attention", "-o", "json"); strings.Count(got, `"attention"`) != 4 {
-		t.Errorf("want 4 transfers that need attention, got %s", got)
 	}
 }

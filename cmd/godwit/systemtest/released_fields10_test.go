@@ -42,7 +42,7 @@ var fields10 = []string{
 	"PageEntry.compared_bytes", "Counts.outdated", "Counts.compared_bytes",
 	// Added in 0.10.0.
 	"Cluster.rollback_time", "Cluster.lost_write_times", "Lease.revoke_time", "Lease.removed",
-	"Transfer.retried", "Spec.keep_other_url", "Spec.keep_identical", "Metadata.sparse", "SyncCursor.empty_source",
+	"Transfer.retried", "Spec.keep_other_url", "Spec.keep_identical", "Metadata.sparse",
 }
 
 // stdoutDownload has an absolute data folder, because the record has the path of the buffer file.
@@ -303,9 +303,6 @@ func (r *released) writeRuns(as func(...string) []string) {
 // finishRuns checks what the last runs report, and then rewrites the records of their syncs.
 func (r *released) finishRuns(c *client.Client) {
 	for name, ok := range map[string]func(*pb.Sync) bool{
-		"empty": func(s *pb.Sync) bool {
-			return strings.Contains(fmt.Sprint(s.GetWarnings()), "source folder has no files")
-		},
 		"stale":    func(s *pb.Sync) bool { return s.GetStatus() == pb.Sync_COMPLETED },
 		"compared": func(s *pb.Sync) bool { return s.GetProgress().GetBytesCompared() > 0 },
 	} {

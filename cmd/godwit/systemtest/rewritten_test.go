@@ -74,7 +74,7 @@ func TestResumedMoveOfRewrittenSource_Long(t *testing.T) {
 		}
 		return ""
 	}
-	args := []string{"mv", ftpURL(server) + "/x", to + "/", "--connections=1", "--retries=0"}
+	args := []string{"mv", ftpURL(server) + "/x", to + "/", "--stable-for=0", "--connections=1", "--retries=0"}
 	w.exits(t, 1, args...)
 	writeDated(t, from+"/x", rewritten, modified)
 	resumed.Store(true)

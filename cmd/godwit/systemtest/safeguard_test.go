@@ -148,7 +148,7 @@ func TestMoveFromALinkOnAServer(t *testing.T) {
 		if p.Get("a/x") == nil {
 			t.Fatal("the target was emptied")
 		}
-		godwit(0, "mv", "-r", p.URL+"link/.", "b")
+		godwit(0, "mv", "-r", p.URL+"link/.", "b", "--stable-for=0")
 		if p.Get("a/x") != nil || filesIn(t, "b")["x"] != "1" {
 			t.Error("the file behind the link was not moved")
 		}

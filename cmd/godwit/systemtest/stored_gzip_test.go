@@ -239,7 +239,7 @@ func TestStoredGzipInOtherSyncs(t *testing.T) {
 		}
 
 		moved := t.TempDir()
-		w.exits(t, 0, "sync", dav, moved, "--remove-source")
+		w.exits(t, 0, "sync", dav, moved, "--remove-source", "--stable-for=0")
 		wantTile(t, moved, packed)
 	}
 }

@@ -3,7 +3,6 @@
 package systemtest
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -27,42 +26,4 @@ func TestRunThatLacksWhatWasAskedFor(t *testing.T) {
 			after:    "a/ b/x=1 one=x two=y",
 		},
 	})
-}
-
-func TestFirstRunFromAnEmptyFolder(t *testing.T) {
-	for _, c := range []struct {
-		before, commands string
-		warns            bool
-	}{
-		{"a/", "sync a s3://one/monday", true},
-		{"a/", "sync a b --exclude *.tmp", true},
-		{"a/", "sync a b --dry-run", true},
-		{"a/", "sync a b --dry-run; sync a b", true},
-		{"a/disk/", "sync a b", true},
-		{"a/", "cp -r a b", true},
-
-		{"a/", "sync a b; sync a b", false},
-		{"a/", "sync a b --remove-source", false},
-		{"a/", "sync a b --outbox", false},
-		{"a/", "mv -r a s3://one/b", false},
-		{"a/x=", "sync a b", false},
-		{"a/x.tmp=1", "sync a b --exclude *.tmp", false},
-		{"a/cache/x=1", "sync a b --exclude cache/", false},
-		{"a/x=1", "sync a b --max-age 1d", false},
-		{"a/x=1", "sync a b --min-size 5", false},
-		{"a/disk/", "sync a b --empty-dirs", false},
-	} {
-		t.Run(c.before+" "+c.commands, func(t *testing.T) {
-			w := newCopyWorld(t)
-			t.Chdir(t.TempDir())
-			w.addState(t, strings.Fields(c.before))
-			var output string
-			for command := range strings.SplitSeq(c.commands, ";") {
-				output = w.godwit(t, 0, strings.Fields(command)...)
-			}
-			if strings.Contains(output, "source folder has no files") != c.warns {
-				t.Errorf("want a warning: %t\n%s", c.warns, output)
-			}
-		})
-	}
 }

@@ -3743,9 +3743,6 @@ components:
           items:
             $ref: '#/components/schemas/Difference'
           type: array
-        hidesDotFiles:
-          description: A server omits the names that begin with a dot from its listings, as nginx does. Such a response has no other field.
-          type: boolean
         wait:
           $ref: '#/components/schemas/RetryWait'
           description: Announces a retry. Such a response has no other field.
@@ -5394,9 +5391,6 @@ components:
           items:
             $ref: '#/components/schemas/Entry'
           type: array
-        hidesDotFiles:
-          description: A server omits the names that begin with a dot from its listings, as nginx does. Such a response has no other field.
-          type: boolean
         wait:
           $ref: '#/components/schemas/RetryWait'
           description: Announces a retry. Such a response has no other field.
@@ -6209,9 +6203,6 @@ components:
           items:
             $ref: '#/components/schemas/Entry'
           type: array
-        hidesDotFiles:
-          description: A server omits the names that begin with a dot from its listings, as nginx does. Such a response has no other field.
-          type: boolean
         wait:
           $ref: '#/components/schemas/RetryWait'
           description: Announces a retry. Such a response has no other field.
@@ -7040,7 +7031,7 @@ components:
           description: Reads a whole S3 listing before it is used, for servers that do not sort their keys.
           type: boolean
         stableFor:
-          description: A file is copied only when it has had the same version in two listings at least this far apart. A requested run waits for that once; a scheduled run leaves the file to a later run. A duration in seconds, such as 3600s.
+          description: A file is copied only when it has had the same version in two listings at least this far apart. A requested run waits for that once; a scheduled run leaves the file to a later run. When absent, a move from an SFTP, FTP or WebDAV server waits a minute for files that are younger than that, unless it renames them or has done_file. 0 moves them at once. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         status:
@@ -7915,6 +7906,10 @@ components:
         sourceUserKey:
           description: 'Output only: an opaque value that differs for each user name with which the source is read. Absent without a user name, for a remote, and if another node of a cluster owns the transfer.'
           readOnly: true
+          type: string
+        stableFor:
+          description: 'With remove_source: the transfer waits this long, and fails with source.changed if the source has changed by then. When absent, a file on an SFTP, FTP or WebDAV server waits until it is a minute old, unless it is renamed. 0 moves it at once. A duration in seconds, such as 3600s.'
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         stalled:
           description: 'Output only: the unfinished transfer has made no progress since a failure or an interruption. A new transfer that overwrites its destination cancels it.'

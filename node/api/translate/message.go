@@ -86,6 +86,9 @@ func fillOptional(m *pb.Transfer, view *record.View) {
 		m.Owner = &pb.Owner{Node: view.Node, Epoch: int64(view.Epoch)}
 	}
 	m.WaitReason = chars.EscapeInvalid(namespace.PlainText(ns, st.WaitReason))
+	if st.AwaitsStableSource() {
+		m.WaitReason = "waiting until " + st.StableAt.UTC().Format(time.RFC3339) + " for the file to stop changing (--stable-for)"
+	}
 	m.Warnings = warnings(st.Warning())
 	m.Error = ErrorIn(ns, st.Err)
 	m.Attention = ErrorIn(ns, st.Attention())

@@ -278,10 +278,7 @@ type ListEntriesResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Entries []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
 	// Announces a retry. Such a response has no other field.
-	Wait *RetryWait `protobuf:"bytes,2,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
-	// A server omits the names that begin with a dot from its listings, as nginx does. Such a response
-	// has no other field.
-	HidesDotFiles *bool `protobuf:"varint,3,opt,name=hides_dot_files,json=hidesDotFiles,proto3,oneof" json:"hides_dot_files,omitempty"`
+	Wait          *RetryWait `protobuf:"bytes,2,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -328,13 +325,6 @@ func (x *ListEntriesResponse) GetWait() *RetryWait {
 		return x.Wait
 	}
 	return nil
-}
-
-func (x *ListEntriesResponse) GetHidesDotFiles() bool {
-	if x != nil && x.HidesDotFiles != nil {
-		return *x.HidesDotFiles
-	}
-	return false
 }
 
 // Entry is a file or folder in a listing.
@@ -799,10 +789,7 @@ type ComparePlacesResponse struct {
 	// The counts so far.
 	Counts *ComparisonCounts `protobuf:"bytes,2,opt,name=counts,proto3" json:"counts,omitempty"`
 	// Announces a retry. Such a response has no other field.
-	Wait *RetryWait `protobuf:"bytes,3,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
-	// A server omits the names that begin with a dot from its listings, as nginx does. Such a response
-	// has no other field.
-	HidesDotFiles *bool `protobuf:"varint,4,opt,name=hides_dot_files,json=hidesDotFiles,proto3,oneof" json:"hides_dot_files,omitempty"`
+	Wait          *RetryWait `protobuf:"bytes,3,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -856,13 +843,6 @@ func (x *ComparePlacesResponse) GetWait() *RetryWait {
 		return x.Wait
 	}
 	return nil
-}
-
-func (x *ComparePlacesResponse) GetHidesDotFiles() bool {
-	if x != nil && x.HidesDotFiles != nil {
-		return *x.HidesDotFiles
-	}
-	return false
 }
 
 // Difference is a path that is not known to be equal in two places.
@@ -1153,10 +1133,7 @@ type PlanRemovalResponse struct {
 	// be removed.
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
 	// Announces a retry. Such a response has no other field.
-	Wait *RetryWait `protobuf:"bytes,2,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
-	// A server omits the names that begin with a dot from its listings, as nginx does. Such a response
-	// has no other field.
-	HidesDotFiles *bool `protobuf:"varint,3,opt,name=hides_dot_files,json=hidesDotFiles,proto3,oneof" json:"hides_dot_files,omitempty"`
+	Wait          *RetryWait `protobuf:"bytes,2,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1203,13 +1180,6 @@ func (x *PlanRemovalResponse) GetWait() *RetryWait {
 		return x.Wait
 	}
 	return nil
-}
-
-func (x *PlanRemovalResponse) GetHidesDotFiles() bool {
-	if x != nil && x.HidesDotFiles != nil {
-		return *x.HidesDotFiles
-	}
-	return false
 }
 
 type RemoveEntriesRequest struct {
@@ -1342,13 +1312,11 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\t_identify\"d\n" +
 	"\tRetryWait\x12&\n" +
 	"\x05cause\x18\x01 \x01(\v2\x10.godwit.v1.ErrorR\x05cause\x12/\n" +
-	"\x05delay\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05delay\"\xba\x01\n" +
+	"\x05delay\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05delay\"\x90\x01\n" +
 	"\x13ListEntriesResponse\x12*\n" +
 	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\x12-\n" +
-	"\x04wait\x18\x02 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01\x12+\n" +
-	"\x0fhides_dot_files\x18\x03 \x01(\bH\x01R\rhidesDotFiles\x88\x01\x01B\a\n" +
-	"\x05_waitB\x12\n" +
-	"\x10_hides_dot_files\"\xab\x03\n" +
+	"\x04wait\x18\x02 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01B\a\n" +
+	"\x05_waitJ\x04\b\x03\x10\x04R\x0fhides_dot_files\"\xab\x03\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x17\n" +
 	"\x04size\x18\x02 \x01(\x03H\x00R\x04size\x88\x01\x01\x125\n" +
@@ -1395,14 +1363,12 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	" \x01(\bR\x06oneWay\x12+\n" +
 	"\x11retry_unavailable\x18\v \x01(\bR\x10retryUnavailable\x12\x1f\n" +
 	"\vtrust_times\x18\f \x01(\bR\n" +
-	"trustTimes\"\xfe\x01\n" +
+	"trustTimes\"\xd4\x01\n" +
 	"\x15ComparePlacesResponse\x127\n" +
 	"\vdifferences\x18\x01 \x03(\v2\x15.godwit.v1.DifferenceR\vdifferences\x123\n" +
 	"\x06counts\x18\x02 \x01(\v2\x1b.godwit.v1.ComparisonCountsR\x06counts\x12-\n" +
-	"\x04wait\x18\x03 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01\x12+\n" +
-	"\x0fhides_dot_files\x18\x04 \x01(\bH\x01R\rhidesDotFiles\x88\x01\x01B\a\n" +
-	"\x05_waitB\x12\n" +
-	"\x10_hides_dot_files\"\xf4\x01\n" +
+	"\x04wait\x18\x03 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01B\a\n" +
+	"\x05_waitJ\x04\b\x04\x10\x05R\x0fhides_dot_files\"\xf4\x01\n" +
 	"\n" +
 	"Difference\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.godwit.v1.Difference.KindR\x04kind\x12\x12\n" +
@@ -1436,13 +1402,11 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"sort_first\x18\x05 \x01(\bR\tsortFirst\x12 \n" +
 	"\vconnections\x18\x06 \x01(\x05R\vconnections\x12\x18\n" +
 	"\aretries\x18\a \x01(\x05R\aretries\x12+\n" +
-	"\x11retry_unavailable\x18\b \x01(\bR\x10retryUnavailable\"\xba\x01\n" +
+	"\x11retry_unavailable\x18\b \x01(\bR\x10retryUnavailable\"\x90\x01\n" +
 	"\x13PlanRemovalResponse\x12*\n" +
 	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\x12-\n" +
-	"\x04wait\x18\x02 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01\x12+\n" +
-	"\x0fhides_dot_files\x18\x03 \x01(\bH\x01R\rhidesDotFiles\x88\x01\x01B\a\n" +
-	"\x05_waitB\x12\n" +
-	"\x10_hides_dot_files\"\x8f\x01\n" +
+	"\x04wait\x18\x02 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01B\a\n" +
+	"\x05_waitJ\x04\b\x03\x10\x04R\x0fhides_dot_files\"\x8f\x01\n" +
 	"\x14RemoveEntriesRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12*\n" +
 	"\aentries\x18\x02 \x03(\v2\x10.godwit.v1.EntryR\aentries\x12 \n" +

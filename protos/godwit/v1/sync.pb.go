@@ -413,6 +413,8 @@ type Sync struct {
 	ArchiveDir string `protobuf:"bytes,27,opt,name=archive_dir,json=archiveDir,proto3" json:"archive_dir,omitempty"`
 	// A file is copied only when it has had the same version in two listings at least this far apart.
 	// A requested run waits for that once; a scheduled run leaves the file to a later run.
+	// When absent, a move from an SFTP, FTP or WebDAV server waits a minute for files that are younger than that,
+	// unless it renames them or has done_file. 0 moves them at once.
 	StableFor *durationpb.Duration `protobuf:"bytes,28,opt,name=stable_for,json=stableFor,proto3" json:"stable_for,omitempty"`
 	// Also removes the empty folders of the source, and the source itself if it is empty. Needs
 	// remove_source.

@@ -703,6 +703,10 @@ type Transfer struct {
 	// transfer completes only after that. An existing destination with the same content counts as the
 	// copy; with IF_EXISTS_SKIP the source stays if the destination exists.
 	RemoveSource bool `protobuf:"varint,110,opt,name=remove_source,json=removeSource,proto3" json:"remove_source,omitempty"`
+	// With remove_source: the transfer waits this long, and fails with source.changed if the source has changed by then.
+	// When absent, a file on an SFTP, FTP or WebDAV server waits until it is a minute old, unless it is renamed.
+	// 0 moves it at once.
+	StableFor *durationpb.Duration `protobuf:"bytes,410,opt,name=stable_for,json=stableFor,proto3" json:"stable_for,omitempty"`
 	// Output only: an opaque value that differs for each user name with which the source is read.
 	// Absent without a user name, for a remote, and if another node of a cluster owns the transfer.
 	SourceUserKey *string `protobuf:"bytes,102,opt,name=source_user_key,json=sourceUserKey,proto3,oneof" json:"source_user_key,omitempty"`
@@ -1272,6 +1276,13 @@ func (x *Transfer) GetRemoveSource() bool {
 		return x.RemoveSource
 	}
 	return false
+}
+
+func (x *Transfer) GetStableFor() *durationpb.Duration {
+	if x != nil {
+		return x.StableFor
+	}
+	return nil
 }
 
 func (x *Transfer) GetSourceUserKey() string {
@@ -5926,7 +5937,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x81$\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbc$\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -6011,7 +6022,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"ignoreSize\x12\x1f\n" +
 	"\vno_metadata\x18G \x01(\bR\n" +
 	"noMetadata\x12#\n" +
-	"\rremove_source\x18n \x01(\bR\fremoveSource\x12+\n" +
+	"\rremove_source\x18n \x01(\bR\fremoveSource\x129\n" +
+	"\n" +
+	"stable_for\x18\x9a\x03 \x01(\v2\x19.google.protobuf.DurationR\tstableFor\x12+\n" +
 	"\x0fsource_user_key\x18f \x01(\tH\aR\rsourceUserKey\x88\x01\x01\x12!\n" +
 	"\tnamespace\x18H \x01(\tH\bR\tnamespace\x88\x01\x01\x12-\n" +
 	"\awebhook\x18\x8c\x01 \x01(\v2\x12.godwit.v1.WebhookR\awebhook\x12\x1f\n" +
@@ -6700,129 +6713,130 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	24,  // 31: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
 	77,  // 32: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
 	29,  // 33: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
-	16,  // 34: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
-	78,  // 35: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
-	29,  // 36: godwit.v1.Transfer.attention:type_name -> godwit.v1.Error
-	78,  // 37: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
-	12,  // 38: godwit.v1.Upload.form:type_name -> godwit.v1.Form
-	14,  // 39: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	77,  // 40: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	77,  // 41: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
-	13,  // 42: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	24,  // 43: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
-	21,  // 44: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	77,  // 45: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	77,  // 46: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	29,  // 47: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	77,  // 48: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
-	24,  // 49: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
-	3,   // 50: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	78,  // 51: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	78,  // 52: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	24,  // 53: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
-	10,  // 54: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	23,  // 55: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
-	22,  // 56: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
-	26,  // 57: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	24,  // 58: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	78,  // 59: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
-	9,   // 60: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	9,   // 61: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	34,  // 62: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	9,   // 63: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	29,  // 64: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	9,   // 65: godwit.v1.EnsureTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	36,  // 66: godwit.v1.EnsureTransferRequest.options:type_name -> godwit.v1.EnsureOptions
-	9,   // 67: godwit.v1.EnsureTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	7,   // 68: godwit.v1.EnsureTransferResponse.outcome:type_name -> godwit.v1.EnsureTransferResponse.Outcome
-	9,   // 69: godwit.v1.EnsureTransferResponse.canceled:type_name -> godwit.v1.Transfer
-	29,  // 70: godwit.v1.EnsureTransferResponse.error:type_name -> godwit.v1.Error
-	9,   // 71: godwit.v1.EnsureTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	36,  // 72: godwit.v1.EnsureTransfersRequest.options:type_name -> godwit.v1.EnsureOptions
-	37,  // 73: godwit.v1.EnsureTransfersResponse.results:type_name -> godwit.v1.EnsureTransferResponse
-	1,   // 74: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	72,  // 75: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 76: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	23,  // 77: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	9,   // 78: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	73,  // 79: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	74,  // 80: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	75,  // 81: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	45,  // 82: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
-	77,  // 83: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
-	78,  // 84: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
-	24,  // 85: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 86: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 87: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	24,  // 88: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	10,  // 89: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	10,  // 90: godwit.v1.UpdateTransferRequest.proxy_variables:type_name -> godwit.v1.Network
-	77,  // 91: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	78,  // 92: godwit.v1.UpdateTransferRequest.retry_for:type_name -> google.protobuf.Duration
-	8,   // 93: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	41,  // 94: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	76,  // 95: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	9,   // 96: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	26,  // 97: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	78,  // 98: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	77,  // 99: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	9,   // 100: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	28,  // 101: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	9,   // 102: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	9,   // 103: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	9,   // 104: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	29,  // 105: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	31,  // 106: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	32,  // 107: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	35,  // 108: godwit.v1.TransferService.EnsureTransfer:input_type -> godwit.v1.EnsureTransferRequest
-	38,  // 109: godwit.v1.TransferService.EnsureTransfers:input_type -> godwit.v1.EnsureTransfersRequest
-	40,  // 110: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	41,  // 111: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	43,  // 112: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	46,  // 113: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	47,  // 114: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	48,  // 115: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	49,  // 116: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	50,  // 117: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	51,  // 118: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	52,  // 119: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	55,  // 120: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	53,  // 121: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	57,  // 122: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	59,  // 123: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	61,  // 124: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	63,  // 125: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	65,  // 126: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	67,  // 127: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	69,  // 128: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	9,   // 129: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	33,  // 130: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	37,  // 131: godwit.v1.TransferService.EnsureTransfer:output_type -> godwit.v1.EnsureTransferResponse
-	39,  // 132: godwit.v1.TransferService.EnsureTransfers:output_type -> godwit.v1.EnsureTransfersResponse
-	9,   // 133: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	42,  // 134: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	44,  // 135: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	9,   // 136: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	9,   // 137: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	9,   // 138: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	9,   // 139: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	9,   // 140: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	9,   // 141: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	9,   // 142: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	56,  // 143: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	54,  // 144: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	58,  // 145: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	60,  // 146: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	62,  // 147: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	64,  // 148: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	66,  // 149: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	68,  // 150: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	70,  // 151: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	129, // [129:152] is the sub-list for method output_type
-	106, // [106:129] is the sub-list for method input_type
-	106, // [106:106] is the sub-list for extension type_name
-	106, // [106:106] is the sub-list for extension extendee
-	0,   // [0:106] is the sub-list for field type_name
+	78,  // 34: godwit.v1.Transfer.stable_for:type_name -> google.protobuf.Duration
+	16,  // 35: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
+	78,  // 36: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
+	29,  // 37: godwit.v1.Transfer.attention:type_name -> godwit.v1.Error
+	78,  // 38: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	12,  // 39: godwit.v1.Upload.form:type_name -> godwit.v1.Form
+	14,  // 40: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
+	77,  // 41: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	77,  // 42: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	13,  // 43: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
+	24,  // 44: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	21,  // 45: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
+	77,  // 46: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	77,  // 47: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	29,  // 48: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	77,  // 49: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
+	24,  // 50: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	3,   // 51: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
+	78,  // 52: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	78,  // 53: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	24,  // 54: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	10,  // 55: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
+	23,  // 56: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	22,  // 57: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
+	26,  // 58: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	24,  // 59: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	78,  // 60: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	9,   // 61: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	9,   // 62: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	34,  // 63: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	9,   // 64: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	29,  // 65: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	9,   // 66: godwit.v1.EnsureTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	36,  // 67: godwit.v1.EnsureTransferRequest.options:type_name -> godwit.v1.EnsureOptions
+	9,   // 68: godwit.v1.EnsureTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	7,   // 69: godwit.v1.EnsureTransferResponse.outcome:type_name -> godwit.v1.EnsureTransferResponse.Outcome
+	9,   // 70: godwit.v1.EnsureTransferResponse.canceled:type_name -> godwit.v1.Transfer
+	29,  // 71: godwit.v1.EnsureTransferResponse.error:type_name -> godwit.v1.Error
+	9,   // 72: godwit.v1.EnsureTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	36,  // 73: godwit.v1.EnsureTransfersRequest.options:type_name -> godwit.v1.EnsureOptions
+	37,  // 74: godwit.v1.EnsureTransfersResponse.results:type_name -> godwit.v1.EnsureTransferResponse
+	1,   // 75: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	72,  // 76: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 77: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	23,  // 78: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	9,   // 79: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	73,  // 80: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	74,  // 81: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	75,  // 82: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	45,  // 83: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
+	77,  // 84: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
+	78,  // 85: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
+	24,  // 86: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 87: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 88: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	24,  // 89: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	10,  // 90: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	10,  // 91: godwit.v1.UpdateTransferRequest.proxy_variables:type_name -> godwit.v1.Network
+	77,  // 92: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	78,  // 93: godwit.v1.UpdateTransferRequest.retry_for:type_name -> google.protobuf.Duration
+	8,   // 94: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	41,  // 95: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	76,  // 96: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	9,   // 97: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	26,  // 98: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	78,  // 99: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	77,  // 100: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	9,   // 101: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	28,  // 102: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	9,   // 103: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	9,   // 104: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	9,   // 105: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	29,  // 106: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	31,  // 107: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	32,  // 108: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	35,  // 109: godwit.v1.TransferService.EnsureTransfer:input_type -> godwit.v1.EnsureTransferRequest
+	38,  // 110: godwit.v1.TransferService.EnsureTransfers:input_type -> godwit.v1.EnsureTransfersRequest
+	40,  // 111: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	41,  // 112: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	43,  // 113: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	46,  // 114: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	47,  // 115: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	48,  // 116: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	49,  // 117: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	50,  // 118: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	51,  // 119: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	52,  // 120: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	55,  // 121: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	53,  // 122: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	57,  // 123: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	59,  // 124: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	61,  // 125: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	63,  // 126: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	65,  // 127: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	67,  // 128: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	69,  // 129: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	9,   // 130: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	33,  // 131: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	37,  // 132: godwit.v1.TransferService.EnsureTransfer:output_type -> godwit.v1.EnsureTransferResponse
+	39,  // 133: godwit.v1.TransferService.EnsureTransfers:output_type -> godwit.v1.EnsureTransfersResponse
+	9,   // 134: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	42,  // 135: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	44,  // 136: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	9,   // 137: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	9,   // 138: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	9,   // 139: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	9,   // 140: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	9,   // 141: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	9,   // 142: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	9,   // 143: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	56,  // 144: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	54,  // 145: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	58,  // 146: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	60,  // 147: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	62,  // 148: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	64,  // 149: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	66,  // 150: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	68,  // 151: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	70,  // 152: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	130, // [130:153] is the sub-list for method output_type
+	107, // [107:130] is the sub-list for method input_type
+	107, // [107:107] is the sub-list for extension type_name
+	107, // [107:107] is the sub-list for extension extendee
+	0,   // [0:107] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }

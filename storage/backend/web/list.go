@@ -84,11 +84,7 @@ func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string,
 			Delimited: page.Delimited,
 			Ambiguous: ambiguous.hold,
 		}
-		next, err := autoindex.Parse(page.Body, at, add)
-		if err == nil && page.FromNginx() {
-			backend.ReportDotFiles(ctx)
-		}
-		return next, err
+		return autoindex.Parse(page.Body, at, add)
 	})
 	if err == nil {
 		err = ambiguous.resolve(func(name string) (bool, error) { return c.redirectsToFolder(ctx, req, name) })

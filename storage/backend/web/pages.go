@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"context"
 	"net/url"
-	"slices"
-	"strings"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // maxPages is the maximum number of pages in a folder listing.
@@ -24,14 +21,6 @@ type ListResponse struct {
 	// URL is this page's URL, and Folder is the first page's URL. Both are the final URLs after redirects, with the
 	// query removed.
 	URL, Folder *url.URL
-}
-
-// FromNginx reports whether the response was served or proxied by nginx or one of its forks.
-func (r *ListResponse) FromNginx() bool {
-	return slices.ContainsFunc(r.Redacted.Headers, func(h place.Header) bool {
-		product, _, _ := strings.Cut(h.Value, "/")
-		return h.Name == "Server" && slices.Contains([]string{"nginx", "openresty", "Tengine", "Angie"}, product)
-	})
 }
 
 // ReadPages requests a folder listing and follows its pagination on the same server. It calls read for each page, which

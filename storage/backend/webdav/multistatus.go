@@ -42,10 +42,6 @@ type resource struct {
 	} `xml:"DAV: propstat"`
 }
 
-// ignoresETag reports whether the server neither sent the requested ETag property nor reported it as missing. nginx's
-// own WebDAV module behaves this way, which tells it apart from another server behind an nginx proxy.
-func (r *resource) ignoresETag() bool { return len(r.Propstats) == 1 && r.Propstats[0].Prop.ETag == "" }
-
 // visitor is called for each resource in a multistatus response. It reports whether the resource is a listing entry;
 // the listed folder itself is not.
 type visitor func(*resource) (isEntry bool, err error)

@@ -53,9 +53,6 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 		}
 		described := false
 		err := parseMultistatus(page.Body, func(r *resource) (bool, error) {
-			if !described && depth == "1" && page.FromNginx() && r.ignoresETag() {
-				backend.ReportDotFiles(ctx)
-			}
 			described = true
 			isEntry, err := each(page.Folder.Path, r)
 			if isEntry && err == nil {

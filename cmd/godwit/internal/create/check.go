@@ -87,12 +87,6 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 				if err != nil {
 					return err
 				}
-				if response.GetHidesDotFiles() {
-					if !c.oneWay || from.Scheme().OverHTTP() { // dot files from SRC are looked up individually in DST
-						c.warnOfDotFiles(req.GetFilter())
-					}
-					continue
-				}
 				counts = response.GetCounts()
 				for _, d := range response.GetDifferences() {
 					if err := c.writeDifference(write, d); err != nil {

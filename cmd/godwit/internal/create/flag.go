@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -142,6 +143,16 @@ func (d durationField) Type() string   { return "duration" }
 func (d durationField) Set(s string) error {
 	parsed, err := cli.ParseDuration(s)
 	*d.field = optionalDuration(cli.Duration(parsed))
+	return err
+}
+
+// zeroableField is a [durationField] that also accepts 0, which differs from leaving the field unset.
+type zeroableField struct{ durationField }
+
+func (z zeroableField) Set(s string) error {
+	var parsed time.Duration
+	err := cli.DurationValue(&parsed).Set(s)
+	*z.field = durationpb.New(parsed)
 	return err
 }
 

@@ -161,11 +161,17 @@ func (inv *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "stable-for",
-				value: &inv.sync.StableFor,
+				value: zeroableField{durationField{&inv.sync.StableFor}},
 				field: "stable_for",
-				in:    folderCmds,
+				in:    folderCmds &^ mvCmd,
 				on:    folders,
-				usage: "copy only files that stay unchanged for this long, such as 1m",
+				usage: "copy only files that stay unchanged for this long, such as 1m; 0 moves fresh files from a server at once",
+			},
+			{
+				name:  "stable-for",
+				value: zeroableField{durationField{&inv.sync.StableFor}},
+				in:    mvCmd,
+				usage: "move only files that stay unchanged for this long; 0 moves fresh files from a server at once",
 			},
 		}},
 		{"Changes", []flag{

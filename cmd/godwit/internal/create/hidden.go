@@ -1,36 +1,14 @@
 package create
 
 import (
-	"context"
 	"strings"
 
 	"godwit/client"
-	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs/filter"
-	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
-
-// warnOfDotFiles warns that a server hides dot files, unless one of the filters excludes them anyway.
-func (inv *invocation) warnOfDotFiles(filters ...*pb.SyncFilter) {
-	for _, m := range filters {
-		if selection := (filter.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}).Compile(); !selection.WantsDotFiles() {
-			return
-		}
-	}
-	inv.warn("%s", plan.HiddenDotFiles)
-}
-
-// watchDotFiles returns a context that makes listings call warnOfDotFiles if the server hides dot files. w may be nil.
-func (inv *invocation) watchDotFiles(ctx context.Context, w *address.Wildcard) context.Context {
-	matches := &pb.SyncFilter{}
-	if w != nil {
-		matches.Include = w.Filter(true).Include
-	}
-	return client.WatchDotFiles(ctx, func() { inv.warnOfDotFiles(matches) })
-}
 
 // excusesFolder reports whether rm can ignore its failure to remove a folder. It can if the folder is not empty only
 // because of dot files that the server does not list and that the filter would not select anyway. It prints one warning

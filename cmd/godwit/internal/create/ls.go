@@ -109,7 +109,6 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 		AnyIndex:  c.sync.GetAnyIndex(),
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
-		ctx := c.watchDotFiles(ctx, w)
 		entries := s.Entries(ctx, listing)
 		if w != nil {
 			entries = c.listWildcard(ctx, s, listing, w)

@@ -60,6 +60,7 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 
 	if b.moves {
 		t.RemoveSource = true
+		t.StableFor = b.sync.GetStableFor()
 		t.RemoteTime = f.to.Scheme().IsLocal() // keep the modification time, which would be lost with the source
 	}
 	t.Digest = b.digest.algorithm

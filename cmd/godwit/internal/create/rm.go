@@ -272,9 +272,6 @@ func (r *removal) receivePlan(ctx context.Context, t *removalTarget, show bool) 
 		if err != nil {
 			return err
 		}
-		if response.GetHidesDotFiles() {
-			r.warnOfDotFiles(t.request.GetFilter(), t.request.GetWildcard())
-		}
 		entries := slices.DeleteFunc(response.GetEntries(), func(e *pb.Entry) bool { return t.stays && e.GetPath() == "" })
 		for _, entry := range entries {
 			if entry.GetError() != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"time"
 
 	"godwit/cmd/godwit/internal/cli"
@@ -72,12 +73,22 @@ func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer
 	if size == 0 && u.producer != nil && len(u.producer) == 0 {
 		return cli.Usagef("no command follows -- and standard input is empty; to upload an empty file, omit --")
 	}
-	if size == 0 && len(u.producer) > 0 && t.ExpectedSize == nil {
-		t.ExpectedSize = &size // the producer succeeded, so its empty output is not suspicious
+	if size == 0 && t.ExpectedSize == nil && (len(u.producer) > 0 || isRedirectedFile(u.App.Stdin)) {
+		t.ExpectedSize = &size // no writer has failed, so the empty input may replace a file
 	}
 	t.Source = &pb.Endpoint{Url: url}
 	t.Upload.Spooled = true
 	return nil
+}
+
+// isRedirectedFile reports whether r is a file or /dev/null, as opposed to a pipe, a socket or a terminal.
+func isRedirectedFile(r io.Reader) bool {
+	f, ok := r.(*os.File)
+	if !ok || cli.IsTerminal(f) {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) == 0
 }
 
 // spoolReader periodically prints how much of standard input has been spooled.

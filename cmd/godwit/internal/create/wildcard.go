@@ -94,8 +94,7 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 	// On a file server, a non-recursive listing is read to its end, so that every matching symbolic
 	// link gets a warning.
 	toEnd := !listing.GetRecursive() && scheme.ReadsUnchecked()
-	hides := false
-	for entry, err := range m.candidates(client.WatchDotFiles(ctx, func() { hides = true }), s, listing) {
+	for entry, err := range m.candidates(ctx, s, listing) {
 		name := client.EntryPath(entry)
 		named := name == w.Name || strings.HasPrefix(name, literal+"/")
 		if err != nil || (named && !m.glob) {
@@ -111,9 +110,6 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 		if matched && !toEnd && name > w.Name+"/" {
 			break
 		}
-	}
-	if !matched && hides { // if there are matches, copying them prints the warning
-		m.warnOfDotFiles(&pb.SyncFilter{Include: selection.Include})
 	}
 	if !matched && w.HasStar && !m.glob {
 		m.warn("no files match %s", cli.Printable(w.Name))

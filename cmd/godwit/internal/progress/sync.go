@@ -26,6 +26,8 @@ type Sync struct {
 	first        *pb.SyncProgress
 	last         time.Time
 	drawn        bool
+	// reason is that of the previous state.
+	reason string
 }
 
 // NewSync returns a display for a sync run, starting at now.
@@ -47,13 +49,16 @@ func (s *Sync) observe(p *pb.SyncProgress, now time.Time) {
 // Show displays the latest state.
 func (s *Sync) Show(m *pb.Sync, now time.Time) {
 	s.observe(m.GetProgress(), now)
+	// No update follows while a run waits for files to stop changing, so that state must not be skipped.
+	beginsWait := m.GetCounts().GetUnstable() > 0 && m.GetReason() != "" && m.GetReason() != s.reason
+	s.reason = m.GetReason()
 	switch passed := now.Sub(s.last); {
-	case s.width > 0 && passed >= BarInterval:
+	case s.width > 0 && (beginsWait || passed >= BarInterval):
 		line := []rune(s.line(m))
 		fmt.Fprintf(s.w, "\r%s\x1b[K", string(line[:min(len(line), s.width-1)]))
 		s.last = now
 		s.drawn = true
-	case s.width == 0 && passed >= LineInterval:
+	case s.width == 0 && (beginsWait || passed >= LineInterval):
 		fmt.Fprintln(s.w, s.line(m))
 		s.last = now
 	}

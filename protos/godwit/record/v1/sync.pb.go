@@ -1778,13 +1778,11 @@ type SyncCursor struct {
 	ExcludedFiles       int64                  `protobuf:"varint,14,opt,name=excluded_files,json=excludedFiles,proto3" json:"excluded_files,omitempty"`
 	FirstExcludedFile   []byte                 `protobuf:"bytes,15,opt,name=first_excluded_file,json=firstExcludedFile,proto3" json:"first_excluded_file,omitempty"`
 	DroppedFolders      int64                  `protobuf:"varint,37,opt,name=dropped_folders,json=droppedFolders,proto3" json:"dropped_folders,omitempty"`
-	SourceMayHide       bool                   `protobuf:"varint,38,opt,name=source_may_hide,json=sourceMayHide,proto3" json:"source_may_hide,omitempty"`
 	LeftProbe           []byte                 `protobuf:"bytes,45,opt,name=left_probe,json=leftProbe,proto3" json:"left_probe,omitempty"`
 	ForeignDeletions    int64                  `protobuf:"varint,160,opt,name=foreign_deletions,json=foreignDeletions,proto3" json:"foreign_deletions,omitempty"`
 	UnclaimedFiles      int64                  `protobuf:"varint,162,opt,name=unclaimed_files,json=unclaimedFiles,proto3" json:"unclaimed_files,omitempty"`
 	// Not written. Only package upgrade reads it.
 	TakenAway     int64 `protobuf:"varint,161,opt,name=taken_away,json=takenAway,proto3" json:"taken_away,omitempty"`
-	EmptySource   bool  `protobuf:"varint,365,opt,name=empty_source,json=emptySource,proto3" json:"empty_source,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1924,13 +1922,6 @@ func (x *SyncCursor) GetDroppedFolders() int64 {
 	return 0
 }
 
-func (x *SyncCursor) GetSourceMayHide() bool {
-	if x != nil {
-		return x.SourceMayHide
-	}
-	return false
-}
-
 func (x *SyncCursor) GetLeftProbe() []byte {
 	if x != nil {
 		return x.LeftProbe
@@ -1957,13 +1948,6 @@ func (x *SyncCursor) GetTakenAway() int64 {
 		return x.TakenAway
 	}
 	return 0
-}
-
-func (x *SyncCursor) GetEmptySource() bool {
-	if x != nil {
-		return x.EmptySource
-	}
-	return false
 }
 
 type SyncGap struct {
@@ -2065,7 +2049,7 @@ type SyncSpec struct {
 	AnyIndex         bool                   `protobuf:"varint,33,opt,name=any_index,json=anyIndex,proto3" json:"any_index,omitempty"`
 	RemoveSource     bool                   `protobuf:"varint,34,opt,name=remove_source,json=removeSource,proto3" json:"remove_source,omitempty"`
 	ArchiveDir       string                 `protobuf:"bytes,35,opt,name=archive_dir,json=archiveDir,proto3" json:"archive_dir,omitempty"`
-	StableForNs      int64                  `protobuf:"varint,36,opt,name=stable_for_ns,json=stableForNs,proto3" json:"stable_for_ns,omitempty"`
+	StableForNs      *int64                 `protobuf:"varint,36,opt,name=stable_for_ns,json=stableForNs,proto3,oneof" json:"stable_for_ns,omitempty"`
 	RemoveSourceDirs bool                   `protobuf:"varint,37,opt,name=remove_source_dirs,json=removeSourceDirs,proto3" json:"remove_source_dirs,omitempty"`
 	Outbox           bool                   `protobuf:"varint,45,opt,name=outbox,proto3" json:"outbox,omitempty"`
 	DoneFile         string                 `protobuf:"bytes,90,opt,name=done_file,json=doneFile,proto3" json:"done_file,omitempty"`
@@ -2363,8 +2347,8 @@ func (x *SyncSpec) GetArchiveDir() string {
 }
 
 func (x *SyncSpec) GetStableForNs() int64 {
-	if x != nil {
-		return x.StableForNs
+	if x != nil && x.StableForNs != nil {
+		return *x.StableForNs
 	}
 	return 0
 }
@@ -2846,7 +2830,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
 	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12\x1f\n" +
 	"\vrepeated_by\x18n \x01(\x03R\n" +
-	"repeatedByJ\x04\b\x1d\x10\x1e\"\x9f\x06\n" +
+	"repeatedByJ\x04\b\x1d\x10\x1e\"\xe1\x05\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2865,19 +2849,17 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x13first_unread_folder\x18\r \x01(\fR\x11firstUnreadFolder\x12%\n" +
 	"\x0eexcluded_files\x18\x0e \x01(\x03R\rexcludedFiles\x12.\n" +
 	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\x12'\n" +
-	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\x12&\n" +
-	"\x0fsource_may_hide\x18& \x01(\bR\rsourceMayHide\x12\x1d\n" +
+	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\x12\x1d\n" +
 	"\n" +
 	"left_probe\x18- \x01(\fR\tleftProbe\x12,\n" +
 	"\x11foreign_deletions\x18\xa0\x01 \x01(\x03R\x10foreignDeletions\x12(\n" +
 	"\x0funclaimed_files\x18\xa2\x01 \x01(\x03R\x0eunclaimedFiles\x12\x1e\n" +
 	"\n" +
-	"taken_away\x18\xa1\x01 \x01(\x03R\ttakenAway\x12\"\n" +
-	"\fempty_source\x18\xed\x02 \x01(\bR\vemptySourceJ\x04\b<\x10=J\x04\b=\x10>\"w\n" +
+	"taken_away\x18\xa1\x01 \x01(\x03R\ttakenAwayJ\x04\b&\x10'J\x04\b<\x10=J\x04\b=\x10>J\x06\b\xed\x02\x10\xee\x02\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xb1\r\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xc8\r\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2921,8 +2903,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tany_index\x18! \x01(\bR\banyIndex\x12#\n" +
 	"\rremove_source\x18\" \x01(\bR\fremoveSource\x12\x1f\n" +
 	"\varchive_dir\x18# \x01(\tR\n" +
-	"archiveDir\x12\"\n" +
-	"\rstable_for_ns\x18$ \x01(\x03R\vstableForNs\x12,\n" +
+	"archiveDir\x12'\n" +
+	"\rstable_for_ns\x18$ \x01(\x03H\x02R\vstableForNs\x88\x01\x01\x12,\n" +
 	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x12\x16\n" +
 	"\x06outbox\x18- \x01(\bR\x06outbox\x12\x1b\n" +
 	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12&\n" +
@@ -2934,7 +2916,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percentJ\x04\bd\x10e\"\xc7\x04\n" +
+	"\x13_max_delete_percentB\x10\n" +
+	"\x0e_stable_for_nsJ\x04\bd\x10e\"\xc7\x04\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +

@@ -77,7 +77,7 @@ function filterRules({ filter, stableFor, doneFile }) {
     fileCount > 0 && `Includes only ${count(fileCount, 'selected item')}.`,
     include.length > 0 && !include.includes('**') && `Includes only ${listText(include)}.`,
     omitted.length > 0 && `Leaves out ${listText(omitted)}.`,
-    stableFor && `Waits until a file has not changed for ${span(stableFor)}.`,
+    parseFloat(stableFor) > 0 && `Waits until a file has not changed for ${span(stableFor)}.`,
     doneFile && `Waits for the marker ${doneFile}.`,
   ];
 }

@@ -1,0 +1,61 @@
+//go:build integration || race
+
+package systemtest
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+func TestNewSyncKnowsTheDiskOfAnEarlierOne(t *testing.T) {
+	for name, c := range map[string]struct {
+		// left are the files in the mount point after the disk is gone.
+		left   map[string]string
+		source string
+		remove bool
+		code   int
+	}{
+		"empty mount point": {code: 4},
+		"stray file":        {left: map[string]string{"log": "x"}, code: 4},
+		"empty subfolder":   {source: "photos", code: 4},
+
+		"files moved off the disk": {left: map[string]string{"photos/a": "1"}},
+		"another folder":           {left: map[string]string{"notes/b": "2"}, source: "notes"},
+		"outside the mount point":  {source: "../plain"},
+		"earlier sync removed":     {remove: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newCopyWorld(t)
+			point := filepath.Join(t.TempDir(), "disk")
+			if err := os.Mkdir(point, 0o700); err != nil {
+				t.Fatal(err)
+			}
+			if err := syscall.Mount("tmpfs", point, "tmpfs", 0, "size=1m"); err != nil {
+				t.Skip("this user cannot mount a file system")
+			}
+			writeFiles(t, point, map[string]string{"photos/a": "1"})
+			backups := t.TempDir()
+			w.exits(t, 0, "sync", "create", "monday", point, backups+"/monday")
+			w.exits(t, 0, "sync", "run", "monday")
+			if err := syscall.Unmount(point, syscall.MNT_DETACH); err != nil {
+				t.Fatal(err)
+			}
+
+			writeFiles(t, point, c.left)
+			source := filepath.Join(point, c.source)
+			if err := os.MkdirAll(source, 0o700); err != nil {
+				t.Fatal(err)
+			}
+			if c.remove {
+				w.exits(t, 0, "sync", "rm", "monday")
+			}
+			for _, day := range []string{"/tuesday", "/wednesday"} {
+				if out := w.exits(t, c.code, "sync", source, backups+day); c.code != 0 {
+					wantInOutput(t, out, "source.unmounted")
+				}
+			}
+		})
+	}
+}
