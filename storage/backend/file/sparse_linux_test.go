@@ -33,3 +33,24 @@ func TestPartsInReverseOrderKeepAllocatedZeros(t *testing.T) {
 		t.Error("the partial file has holes")
 	}
 }
+
+// A file that is open only for reading rejects hole punching, as some file systems always do.
+func TestZerosWithoutHolePunching(t *testing.T) {
+	f, err := os.Create(filepath.Join(speedtest.MemoryDir(t), "partial"))
+	must(t, err)
+	defer f.Close()
+	if !growsByHoles(f) {
+		t.Fatal("the file system is said to have no holes")
+	}
+	_, err = f.WriteAt([]byte{1}, 3*holeSize-1)
+	must(t, err)
+	reader, err := os.Open(f.Name())
+	must(t, err)
+	defer reader.Close()
+	if !makeZero(reader, make([]byte, 2*holeSize), 0) {
+		t.Error("a range that was never written needs a write")
+	}
+	if makeZero(reader, make([]byte, 2*holeSize), holeSize) {
+		t.Error("a range with earlier data counts as zeros")
+	}
+}

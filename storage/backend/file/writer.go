@@ -116,6 +116,11 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 func (w *partWriter) UseHoles() {
 	info, err := w.file.Stat()
 	w.sparse = err == nil && w.offset+w.size <= info.Size()
+	// See makeZero. Other parts are opened write-only, because some FUSE file systems allow nothing else.
+	if readable, err := w.p.openFile(w.up.ID, os.O_RDWR, 0); err == nil {
+		_ = w.file.Close() // nothing was written yet
+		w.file = readable
+	}
 }
 
 // ReadFrom implements [backend.PartSink].
