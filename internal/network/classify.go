@@ -127,6 +127,10 @@ func TLSError(err error, peer string) *errcode.Error {
 	if isPlainHTTP(err) {
 		return errcode.Errorf(errcode.TLSHandshake, "%s responded with plain HTTP instead of TLS; use http://", peer)
 	}
+	if isHandshakeRefused(err) {
+		return errcode.Errorf(errcode.TLSHandshake, "TLS handshake with %s failed: it needs a client certificate, or offers only "+
+			"unsupported ciphers such as those with RSA key exchange; ask its operator to enable ECDHE", peer)
+	}
 	return certificateError(err, "the server")
 }
 
@@ -156,6 +160,14 @@ func certificateError(err error, peer string) *errcode.Error {
 func isPlainHTTP(err error) bool {
 	header, ok := errors.AsType[tls.RecordHeaderError](err)
 	return (ok && string(header.RecordHeader[:]) == "HTTP/") || errors.Is(err, http.ErrSchemeMismatch)
+}
+
+// isHandshakeRefused reports whether the server sent a TLS alert that means that the two sides have no parameters in
+// common. Package tls does not export the type of a received alert.
+func isHandshakeRefused(err error) bool {
+	const handshakeFailure, insufficientSecurity = tls.AlertError(40), tls.AlertError(71)
+	text := err.Error()
+	return strings.HasSuffix(text, handshakeFailure.Error()) || strings.HasSuffix(text, insufficientSecurity.Error())
 }
 
 func isTimeout(err error) bool {

@@ -131,7 +131,7 @@ var codeTable = [...]Info{
 	{Stall, Transient, "TIMEOUT", exitFailed, 504, "Retry later, or check the server's load."},
 	{Slow, Transient, "TIMEOUT", exitFailed, 504, "Retry later, or use a mirror."},
 	{TLSVerify, Permanent, "CERTIFICATE_IS_INVALID", exitFailed, 502, "For a private CA, pass --cacert. Otherwise fix the server's certificate."},
-	{TLSHandshake, Transient, "CANNOT_CONNECT", exitFailed, 502, "Check the scheme and port. TLS 1.2 or later is required."},
+	{TLSHandshake, Transient, "CANNOT_CONNECT", exitFailed, 502, "Check the scheme and port. The server needs TLS 1.3, or TLS 1.2 with ECDHE key exchange."},
 	{ProxyAuth, Permanent, "PROXY_AUTHENTICATION_REQUIRED", exitDenied, 502, "Pass credentials with --proxy http://USER:PASSWORD@HOST:PORT."},
 	{HostKey, Permanent, "CERTIFICATE_IS_INVALID", exitFailed, 502, "Verify the fingerprint with the server's operator before trusting it."},
 	{SSHAlgorithm, Permanent, "CANNOT_CONNECT", exitFailed, 502, "Allow the legacy algorithm with --ssh-option, or enable a modern one on the server."},
