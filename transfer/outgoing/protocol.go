@@ -17,7 +17,7 @@ const (
 	ProtocolPost Protocol = "post"
 	// ProtocolTus is tus 1.0.0 (https://tus.io/protocols/resumable-upload).
 	ProtocolTus Protocol = "tus"
-	// ProtocolIETF is draft-ietf-httpbis-resumable-upload, interop version 8.
+	// ProtocolIETF is draft-ietf-httpbis-resumable-upload, interop version 11.
 	ProtocolIETF Protocol = "ietf"
 	// ProtocolS3 sends the parts of an S3 multipart upload to presigned URLs.
 	ProtocolS3 Protocol = "s3-presigned"

@@ -19,12 +19,12 @@ import (
 )
 
 // ietf implements Resumable Uploads for HTTP (draft-ietf-httpbis-resumable-upload, interop version
-// 8). It creates uploads without content, so that the URL for resuming is recorded before any
+// 11). It creates uploads without content, so that the URL for resuming is recorded before any
 // content is sent.
 type ietf struct{}
 
 const (
-	interopVersion = "8"
+	interopVersion = "11"
 	partialUpload  = "application/partial-upload"
 	// statusResumption is the HTTP status 104 Upload Resumption Supported.
 	statusResumption = 104

@@ -80,7 +80,7 @@ func (i interim) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for _, h := range i.before {
 		set(h)
 		if w.Header().Get("Upload-Draft-Interop-Version") == "" {
-			w.Header().Set("Upload-Draft-Interop-Version", "8")
+			w.Header().Set("Upload-Draft-Interop-Version", "11")
 		}
 		w.WriteHeader(104)
 	}
@@ -169,13 +169,13 @@ func TestIETFProgressIsJudged(t *testing.T) {
 	var told []int64
 	r := &reporting{p: upload.Progress{Confirmed: func(n int64, _ time.Time) { told = append(told, n) }}, after: 10, most: 20}
 	for _, v := range []string{"9", "10", "12", "11", "21", "x", "-1", "20"} {
-		r.informed(104, http.Header{"Upload-Offset": {v}, "Upload-Draft-Interop-Version": {"8"}})
-		r.informed(103, http.Header{"Upload-Offset": {"19"}, "Upload-Draft-Interop-Version": {"8"}})
+		r.informed(104, http.Header{"Upload-Offset": {v}, "Upload-Draft-Interop-Version": {"11"}})
+		r.informed(103, http.Header{"Upload-Offset": {"19"}, "Upload-Draft-Interop-Version": {"11"}})
 		r.informed(104, http.Header{"Upload-Offset": {"19"}, "Upload-Draft-Interop-Version": {"7"}})
 		r.informed(104, http.Header{"Upload-Offset": {"19"}})
 	}
 	r.end()
-	r.informed(104, http.Header{"Upload-Offset": {"20"}, "Upload-Draft-Interop-Version": {"8"}})
+	r.informed(104, http.Header{"Upload-Offset": {"20"}, "Upload-Draft-Interop-Version": {"11"}})
 	if fmt.Sprint(told) != "[12 20]" {
 		t.Errorf("the interim responses confirmed the offsets %v, want [12 20]", told)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // interopVersion is the version of the draft that the server implements.
-const interopVersion = "8"
+const interopVersion = "11"
 
 // tellEvery is the number of bytes that the server receives between 104 progress responses.
 const tellEvery = 256 << 10

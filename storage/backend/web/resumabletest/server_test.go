@@ -102,7 +102,7 @@ func TestTusServerNotesWhatIsWrong(t *testing.T) {
 
 func TestIETFServerTakesWhatIsRight(t *testing.T) {
 	s := NewIETF(t, Options{MaxAppend: 10})
-	interop := []string{"Upload-Draft-Interop-Version", "8"}
+	interop := []string{"Upload-Draft-Interop-Version", "11"}
 	resp := ask(t, "POST", s.URL(), "", append(interop, "Upload-Complete", "?0", "Upload-Length", "5")...)
 	at := s.Server.URL(resp.Header.Get("Location"))
 	if resp.StatusCode != 201 || resp.Header.Get("Upload-Limit") != "max-append-size=10" {
@@ -139,7 +139,7 @@ func TestIETFServerTakesWhatIsRight(t *testing.T) {
 }
 
 func TestIETFServerNotesWhatIsWrong(t *testing.T) {
-	interop := []string{"Upload-Draft-Interop-Version", "8"}
+	interop := []string{"Upload-Draft-Interop-Version", "11"}
 	patch := append(interop, "Content-Type", "application/partial-upload", "Upload-Offset", "0", "Upload-Complete")
 	for name, tc := range map[string]struct {
 		method, path, body string
