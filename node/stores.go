@@ -25,7 +25,7 @@ func (n *Node) openStores() (err error) {
 			slog.String("to", budget.String()), slog.String("limit", n.cfg.Memory.Limit.String()))
 	}
 	n.buffers = backend.NewBufferPool(int64(n.cfg.Buffers()))
-	n.buffers.SetLargest(int64(n.cfg.MemoryBudget)) // a reduced budget must not make transfers with large parts fail
+	n.buffers.SetLargest(int64(n.cfg.LargestPart()))
 	n.metrics.Use(n.cfg.Slots, n.buffers, append([]string{n.cfg.DataDir}, n.cfg.FileRoots...))
 	observed := n.state // only object connections are observed; the lease covers records
 	observed.S3.Observer = n.servers.Observer(namespace.Default)

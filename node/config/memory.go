@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"sync"
 
@@ -62,6 +63,12 @@ func (c *Config) Buffers() ByteSize {
 		return c.MemoryBudget
 	}
 	return max((c.Memory.Limit-BaseMemory)/4*3, MinMemoryBudget).inMebibytes()
+}
+
+// LargestPart returns the size of the largest part that can be buffered. A bucket takes only 10,000 parts per object, so
+// a single part may exceed the budget, up to half of the remaining memory.
+func (c *Config) LargestPart() ByteSize {
+	return max(c.MemoryBudget, (cmp.Or(c.Memory.Limit, c.Memory.Machine)-BaseMemory)/2)
 }
 
 func (b ByteSize) inMebibytes() ByteSize { return b >> 20 << 20 }

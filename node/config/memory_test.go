@@ -61,3 +61,17 @@ func TestManualHasTheFormulas(t *testing.T) {
 		}
 	}
 }
+
+func TestLargestPart(t *testing.T) {
+	for memory, want := range map[Memory]ByteSize{
+		{}:                                       256 * mib,
+		{Machine: 512 * mib}:                     256 * mib,
+		{Machine: 10340 * mib}:                   5120 * mib,
+		{Machine: 10340 * mib, Limit: 900 * mib}: 400 * mib,
+	} {
+		cfg := Config{MemoryBudget: DefaultMemoryBudget, Memory: memory}
+		if got := cfg.LargestPart(); got != want {
+			t.Errorf("%+v: got %s, want %s", memory, got, want)
+		}
+	}
+}

@@ -105,7 +105,7 @@ func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 			Op:   "get buffer",
 			Name: fmt.Sprintf("part of %d bytes", n),
 			Kind: storage.ErrInvalid,
-			Err:  fmt.Errorf("memory budget is %d bytes; the file is too large to upload with this part size", p.largest),
+			Err:  fmt.Errorf("too large for this machine's memory, which allows parts of %d bytes; use a smaller --part-size or more memory", p.largest),
 		}
 	}
 	if n == 0 {
