@@ -50,7 +50,7 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 		Namespace: rules.Namespace(),
 	}
 	r.Register(files.Bind, "file")
-	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), reach, objects)), "s3")
+	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), routes, objects)), "s3")
 	webClient := web.New(routes)
 	ftpClient := ftp.New(reach)
 	webClient.FTP = ftpClient

@@ -10,18 +10,20 @@ import (
 	"godwit/node/api/auth"
 	"godwit/node/config"
 	s3backend "godwit/storage/backend/s3"
+	"godwit/storage/backend/web"
 	"godwit/transfer/namespace"
 )
 
 // s3Config returns the S3 driver's settings. A service treats caller-supplied S3 endpoints like web servers: its egress
 // rules and its proxy apply to them.
-func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Backend) s3backend.DriverConfig {
+func (n *Node) s3Config(ns string, routes *network.Routes, objects *s3backend.Backend) s3backend.DriverConfig {
 	return s3backend.DriverConfig{
 		Store:      objects,
 		Remotes:    n.remotes.In(ns),
 		Personal:   n.role.foreground,
 		NoIdentity: ns != namespace.Default,
-		Dial:       network.NewTransport(reach, "https").Dial,
+		Dial:       network.NewTransport(routes.Config(), "https").Dial,
+		Web:        web.New(routes),
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/transfer/content"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -49,6 +50,10 @@ type Backend struct {
 	prefix string
 	// ofRemote returns a backend configured with the given remote's current settings.
 	ofRemote func(*remote.Remote) *Backend
+	// web opens the targets of redirected downloads. If it is nil, redirects are not followed.
+	web backend.Backend
+	// network holds the settings for those requests.
+	network place.Network
 }
 
 // server holds the connections to an S3 server and its detected capabilities.

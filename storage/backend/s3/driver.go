@@ -27,6 +27,8 @@ type DriverConfig struct {
 	Dial     func(ctx context.Context, proxy place.Network, address string) (net.Conn, error)
 	// NoIdentity prevents Store's credentials from being used.
 	NoIdentity bool
+	// Web opens the targets of redirected downloads, under the egress rules.
+	Web backend.Backend
 }
 
 // Driver returns a driver that uses the server and the credentials of a location's account, and
@@ -34,13 +36,18 @@ type DriverConfig struct {
 func Driver(cfg DriverConfig) backend.Driver {
 	d := &driver{cfg: cfg, accounts: map[accountKey]*openAccount{}}
 	return func(at backend.Location, guard backend.Guard) (backend.Backend, error) {
-		ofRemote := func(r *remote.Remote) *Backend { return d.account(at, r) }
-		return &Backend{
-			server:   ofRemote(nil).server,
-			guard:    guard,
-			prefix:   at.Scheme().Prefix(),
-			ofRemote: ofRemote,
-		}, nil
+		network := at.Network
+		if !cfg.Personal { // a client's proxy must not see the URLs that are signed for the service
+			network = network.WithoutRouting()
+		}
+		ofRemote := func(r *remote.Remote) *Backend {
+			return &Backend{server: d.account(at, r).server, web: cfg.Web, network: network}
+		}
+		bound := ofRemote(nil)
+		bound.guard = guard
+		bound.prefix = at.Scheme().Prefix()
+		bound.ofRemote = ofRemote
+		return bound, nil
 	}
 }
 

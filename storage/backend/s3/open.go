@@ -21,8 +21,13 @@ func (s *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 		return nil, err
 	}
 	body, info, err := s.openRange(ctx, place.NameInStore(req.URL), req.Offset, req.Length)
+	if to, ok := errors.AsType[*redirect](err); ok {
+		body, info, err = s.follow(ctx, req, to)
+	} else if err != nil {
+		err = backend.ReadError(err)
+	}
 	if err != nil {
-		return nil, backend.ReadError(err)
+		return nil, err
 	}
 	return backend.StoredResponse(req, info, body)
 }
@@ -72,6 +77,9 @@ func (s *Backend) get(ctx context.Context, name, bucket, key string, offset, len
 	stream, err := objstore.Get(ctx, name, func(ctx context.Context) (io.ReadCloser, error) {
 		ctx, t := newExchange(ctx, bucket)
 		body, found, header, err := s.core.GetObject(ctx, bucket, key, opts)
+		if t.redirect != nil && s.web != nil {
+			return nil, t.redirect
+		}
 		if err != nil {
 			return nil, t.fail(op, name, kindRead, err)
 		}

@@ -86,6 +86,8 @@ type exchange struct {
 	answer *bytes.Buffer
 	// received is the header of the last response, before minio-go decodes some of its values.
 	received http.Header
+	// redirect is set if the last response was a redirect.
+	redirect *redirect
 	// sent is set once the request headers are written.
 	sent atomic.Bool
 	// conn is the connection of the last request.
@@ -218,6 +220,7 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	}
 	if err == nil {
 		t.received = resp.Header.Clone()
+		t.redirect = redirectOf(req, resp)
 		resp.Header.Del("Expires") // minio-go rejects values that are not dates, such as the common 0
 	}
 	if err == nil && t.query != "" {
