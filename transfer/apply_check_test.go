@@ -28,7 +28,7 @@ func TestWhatOthersFetchedIsCheckedBeforeItIsPublished(t *testing.T) {
 		t.Fatalf("%T publishes nothing: %v", ev, effects)
 		return s, false
 	}
-	done, check := checks(fetched, Digested{SHA256: "0"})
+	done, check := checks(fetched, digested("0"))
 	if check {
 		t.Error("what was just fetched is read again")
 	}

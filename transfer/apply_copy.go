@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
@@ -82,8 +81,8 @@ func (m *machine) onSourceOpened(ev Opened) {
 	}
 	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Resumable: streamed, Warning: ev.Warning}
 	m.Gen.Metadata = m.keptMetadata(&ev)
-	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hashes {
-		m.Gen.ServerChecksum = ev.Checksum // other algorithms would require reading the source twice
+	if !streamed || alwaysVerified(ev.Checksum, m.Spec.Source.Place) {
+		m.Gen.ServerChecksum = ev.Checksum
 	}
 	switch {
 	case streamed:
@@ -134,8 +133,11 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 	newTag := err.Code == errcode.OtherCopy && m.Gen.Validator.LastModified == ""
 	switch {
 	case err.Code == errcode.Mismatch:
-		m.end(PhaseFailed, err)
-		return
+		if !m.mayFetchAgain() || !m.mayStartOver() {
+			m.end(PhaseFailed, err)
+			return
+		}
+		m.Changes++
 	case m.Outlasts(err), err.Code.Class() == errcode.Transient && !newTag && !m.hasFailedTooOften():
 		// Retry, because the host name may resolve to several servers, and one of the others may still have the version
 		// being copied.

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"net/http"
 	"slices"
 	"time"
 
@@ -24,8 +25,7 @@ func (m *machine) finish() {
 	}
 	if m.Gen.HashedBytes == m.Gen.Plan.Size {
 		if d := content.NewDigester(digests...); d.Restore(m.Gen.Hashed) {
-			sum, other := d.Sums()
-			m.verified(Digested{SHA256: sum, Other: other})
+			m.verified(Digested{Sums: d.Sums()})
 			return
 		}
 	}
@@ -47,22 +47,21 @@ func (m *machine) verified(ev Digested) {
 		m.mismatched(err)
 		return
 	}
-	m.SHA256 = ev.SHA256
+	m.SHA256 = ev.Sums.Digits("sha256")
 	m.publish()
 }
 
-// mismatched handles content with a wrong checksum. If the bytes may come from different versions,
-// the transfer restarts. Otherwise the transfer stops using the source.
+// mismatched handles content with a wrong checksum. If the bytes may come from different versions, or may have been
+// damaged in transit, the transfer restarts. Otherwise the transfer stops using the source.
 func (m *machine) mismatched(err *errcode.Error) {
-	if (!m.Gen.Mixed && !m.Gen.Copied && !m.UsesFirstBytes()) || m.Changes >= errcode.MaxRestarts {
+	mayBeMixed := (m.Gen.Mixed || m.Gen.Copied || m.UsesFirstBytes()) && m.Changes < errcode.MaxRestarts
+	if !mayBeMixed && !m.mayFetchAgain() {
 		if m.Gen.Source != sourceReplaced {
 			m.SourceIndex = m.Gen.Source
 		}
 		m.dropSource(err, true)
 		return
 	}
-	// The data may be a mix of different versions, or may have been copied from another transfer that received
-	// different content, so start over.
 	m.Changes++
 	m.do(Halt{})
 	m.dropGeneration()
@@ -71,6 +70,15 @@ func (m *machine) mismatched(err *errcode.Error) {
 	last := m.SourceIndex
 	m.retryLater(err, max(m.Spec.Retries, 1))
 	m.SourceIndex = last
+}
+
+// mayFetchAgain reports whether content with a wrong checksum gets a second try, in case it was damaged in transit. It
+// gets none if a mirror can be tried instead, if the request may have side effects, or if a pipe already received it.
+func (m *machine) mayFetchAgain() bool {
+	spec := &m.Spec
+	isRead := spec.Method == "" || spec.Method == http.MethodGet || spec.BetweenServers()
+	repeatable := isRead && spec.Source.Scheme().OverNetwork() && spec.WindowSize == 0
+	return repeatable && spec.Retries > 0 && m.Changes == 0 && m.usableSources() == 1
 }
 
 func (m *machine) publish() {

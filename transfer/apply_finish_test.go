@@ -12,7 +12,7 @@ func TestLocalFileWithAChecksumIsReadAgain(t *testing.T) {
 		want   bool
 	}{
 		"declared SHA-256":  {func(s *State) { s.Spec.SHA256 = "00" }, true},
-		"declared MD5":      {func(s *State) { s.Spec.Declared = content.Checksum{Algorithm: "md5", Digits: "00"} }, true},
+		"declared MD5":      {func(s *State) { s.Spec.Declare(content.Checksum{Algorithm: "md5", Digits: "00"}) }, true},
 		"requested SHA-256": {func(s *State) { s.Spec.WantSHA256 = true }, true},
 		"server's MD5":      {func(s *State) { s.Gen.ServerChecksum = content.Checksum{Algorithm: "md5", Digits: "00"} }, true},
 		"server's CRC":      {func(s *State) { s.Gen.ServerChecksum = content.CRC64Checksum(1) }, true},

@@ -39,7 +39,7 @@ func fetchFrom(t *testing.T, s *State, sources []string) (asked []int) {
 			apply(opened)
 			apply(Begun{Upload: UploadRef{Name: "a", ID: fmt.Sprint(len(asked))}})
 			apply(PartStored{Part: parts.Part{Number: 1, Size: 10}, InOrder: true})
-			apply(Digested{SHA256: kind})
+			apply(digested(kind))
 			apply(Published{})
 		}
 		if s.NotBefore.After(now) && s.Failures == 0 {
@@ -58,8 +58,8 @@ func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 		{"old good", []int{0, 1}, ""},
 		{"damaged old missing damaged good", []int{0, 1, 2, 3, 4}, ""},
 		{"down down down down good", []int{0, 1, 2, 3, 4}, ""},
-		{"damaged", []int{0}, errcode.Mismatch},
-		{"damaged damaged", []int{0, 1}, errcode.Mismatch},
+		{"damaged", []int{0, 0}, errcode.Mismatch},
+		{"damaged damaged", []int{0, 1, 1}, errcode.Mismatch},
 		{"missing damaged", []int{0, 1, 0}, errcode.Mismatch},
 		{"damaged down", []int{0, 1, 1, 1}, errcode.Mismatch},
 	} {
@@ -107,7 +107,7 @@ func halfFrom(validator content.Validator) *State {
 func TestNoMirrorIsBlamedForMixedContent(t *testing.T) {
 	same := content.Validator{ETag: `"1"`}
 	s := halfFrom(same)
-	for _, ev := range []Event{Opened{Size: 20, Offset: 10, Ranges: true, Validator: same}, PartStored{Part: parts.Part{Number: 2, Offset: 10, Size: 10}}, Digested{SHA256: "bad"}} {
+	for _, ev := range []Event{Opened{Size: 20, Offset: 10, Ranges: true, Validator: same}, PartStored{Part: parts.Part{Number: 2, Offset: 10, Size: 10}}, digested("bad")} {
 		_, _ = s.Apply(ev, Context{})
 	}
 	if s.Phase != PhaseQueued || s.Restarts != 1 || len(s.Fallbacks) > 0 || s.SourceIndex != 1 {

@@ -180,7 +180,7 @@ func (m *machine) forgetDelivery() {
 // sameMove reports whether b is a move with the same source, request and declared checks as a. If so, a copy that was
 // made for a is good enough for b to remove its source.
 func sameMove(a, b *request.Spec) bool {
-	sameChecks := a.Size == b.Size && a.SHA256 == b.SHA256 && a.Declared == b.Declared
+	sameChecks := a.Size == b.Size && slices.Equal(a.Checksums(), b.Checksums())
 	return b.RemoveSource && a.Source.Place == b.Source.Place && SameRequest(a, b) && sameChecks
 }
 

@@ -91,7 +91,7 @@ func TestReplaceKeepsDigestsOfTheSameAlgorithms(t *testing.T) {
 		s.Gen.Hashed = content.NewDigester(s.Digests()...).State()
 		s.Gen.HashedBytes = 10
 		spec := s.Spec
-		spec.Declared = tc.declared
+		spec.Declare(tc.declared)
 		if s, _, err := Apply(s, Replace{Spec: spec}, Context{}); err != nil || s.Gen.HashedBytes != tc.want {
 			t.Errorf("%s: %d bytes are hashed, want %d; %v", name, s.Gen.HashedBytes, tc.want, err)
 		}

@@ -134,11 +134,15 @@ func (m *machine) onProbed(ev Probed) {
 // also records the CRC of the content, because the source may deliver different bytes on the next
 // read.
 func (m *machine) onContentDigested(ev Digested) {
-	if err := m.compare(ev); err != nil {
+	switch err := m.compare(ev); {
+	case err != nil && m.Spec.BetweenServers():
+		m.onSourceLost(err)
+		return
+	case err != nil:
 		m.end(PhaseFailed, err)
 		return
 	}
-	m.SHA256 = ev.SHA256
+	m.SHA256 = ev.Sums.Digits("sha256")
 	if m.Spec.BetweenServers() {
 		m.CRC64 = ev.CRC64
 		m.HasCRC64 = true

@@ -79,8 +79,8 @@ func TestConsumedBytesAreRecordedBeforeTheyAreDiscarded(t *testing.T) {
 
 func TestMismatchDoesNotDenyOutput(t *testing.T) {
 	s := windowedDownload()
-	s.Spec.Declared = content.Checksum{Algorithm: "md5", Digits: "00"}
-	if err := s.compare(Digested{Other: "01"}); err == nil || strings.Contains(err.Message, "nothing was written") {
+	s.Spec.Declare(content.Checksum{Algorithm: "md5", Digits: "00"})
+	if err := s.compare(Digested{Sums: content.Checksums{{Algorithm: "md5", Digits: "01"}}}); err == nil || strings.Contains(err.Message, "nothing was written") {
 		t.Errorf("got %v", err)
 	}
 }

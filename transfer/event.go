@@ -213,10 +213,10 @@ type (
 		Err    *errcode.Error
 		Active int
 	}
-	// Digested is the response to Digest. Other is the digest in the additional algorithm, if State.Digests includes
-	// one besides SHA-256.
+	// Digested is the response to Digest.
 	Digested struct {
-		SHA256, Other string
+		// Sums holds a digest for each algorithm of State.Digests.
+		Sums content.Checksums
 		// CRC64 is the CRC-64/NVME of the content. It is set only for uploads.
 		CRC64 uint64
 	}

@@ -283,9 +283,9 @@ func (h *history) report(w words) Event {
 		return FetchFailed{Err: h.failure(w), Active: int(w.number(h.t, "active", 0))}
 	case "digested":
 		if w.has("right") {
-			return Digested{SHA256: h.digest}
+			return digested(h.digest)
 		}
-		return Digested{SHA256: strings.Repeat("00", 32)}
+		return digested(strings.Repeat("00", 32))
 	case "published":
 		return Published{CRC64: 1}
 	case "store-failed":

@@ -5,25 +5,28 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // wantsSHA256 reports whether the digest must be computed before publishing.
 func (s *State) wantsSHA256() bool { return s.Spec.WantSHA256 || s.Spec.HasChecksum() }
 
-// Digests returns the names of the digest algorithms to compute: SHA-256 if it was requested, plus the algorithm of the
-// declared checksum or, if none is declared, of the server's checksum.
+// Digests returns the names of the digest algorithms to compute: SHA-256 if it was requested, plus the algorithms of the
+// declared checksums or, if none is declared, of the server's checksum.
 func (s *State) Digests() []string {
 	var names []string
 	if s.wantsSHA256() {
 		names = append(names, "sha256")
 	}
-	other := s.Spec.Declared.Algorithm
+	others := s.Spec.Declared
 	if !s.Spec.HasChecksum() {
-		other = s.Gen.ServerChecksum.Algorithm
+		others = content.Checksums{s.Gen.ServerChecksum}
 	}
-	if other != "" && other != content.CRC64 && !slices.Contains(names, other) {
-		names = append(names, other)
+	for _, sum := range others {
+		if name := sum.Algorithm; name != "" && name != content.CRC64 && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
 	}
 	return names
 }
@@ -35,19 +38,24 @@ func (s *State) hasAnyChecksum() bool { return s.wantsSHA256() || s.Gen.ServerCh
 // destination cannot be read back before it is published.
 func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Digests()) > 0 }
 
-// comparable reports whether the content should be checked against the digest that the server sent. A digest from a
-// repository host such as Hugging Face is always checked. Others are checked only if that does not force the download
-// to use fewer connections.
+// comparable reports whether the content should be checked against the digest that the server sent. Between buckets, it
+// is checked only if that does not limit the copy to one connection.
 func (m *machine) comparable(sum content.Checksum) bool {
 	single := !m.Gen.Resumable || m.Gen.Plan.Count() == 1 || m.wantsSHA256() || m.Traits.InOrder
-	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || m.Server().Scheme().Hashes
+	return m.Traits.ReadBack || single || alwaysVerified(sum, m.Server())
+}
+
+// alwaysVerified reports whether a source's digest is verified even if that takes a single connection or a second read.
+// A CRC-64 takes neither, since it is computed anyway.
+func alwaysVerified(sum content.Checksum, source place.Place) bool {
+	return sum.Algorithm == content.CRC64 || !source.Scheme().HasBuckets()
 }
 
 // compare returns an error if a digest differs from the declared one or, if none is declared, from
 // the server's.
 func (s *State) compare(ev Digested) *errcode.Error {
-	for _, want := range []content.Checksum{{Algorithm: "sha256", Digits: s.Spec.SHA256}, s.Spec.Declared} {
-		if found := ev.in(want.Algorithm); want.Digits != "" && found != want {
+	for _, want := range s.Spec.Checksums() {
+		if found := ev.in(want.Algorithm); found != want {
 			return errcode.Errorf(errcode.Mismatch, "%s mismatch: expected %s, got %s, so %s", found.Algorithm, want.Digits, found.Digits, s.outcome())
 		}
 	}
@@ -98,11 +106,5 @@ func (s *State) ExpectedCRC64() (sum content.Checksum, known bool) {
 
 // in returns the digest for the given algorithm.
 func (ev Digested) in(algorithm string) content.Checksum {
-	switch algorithm {
-	case "":
-		return content.Checksum{}
-	case "sha256":
-		return content.Checksum{Algorithm: algorithm, Digits: ev.SHA256}
-	}
-	return content.Checksum{Algorithm: algorithm, Digits: ev.Other}
+	return content.Checksum{Algorithm: algorithm, Digits: ev.Sums.Digits(algorithm)}
 }

@@ -445,7 +445,7 @@ func (w *simulation) digest(e Digest) Event {
 	if !ok {
 		return StoreFailed{PartLost: true, Err: errcode.Errorf(errcode.StoreCorrupt, "digest")}
 	}
-	return Digested{SHA256: hexSum(content)}
+	return digested(hexSum(content))
 }
 
 func (w *simulation) complete(e Complete) Event {

@@ -146,7 +146,7 @@ func (w *simulation) atServer(e Effect) (Event, bool) {
 	case Probe:
 		return Probed{Protocol: f.speaks, Reason: "asked"}, true
 	case Digest:
-		return Digested{SHA256: "00"}, true
+		return digested("00"), true
 	case OpenSession:
 		if f.concatenates {
 			return SessionOpened{Session: outgoing.Session{Concatenate: true, PartSize: 10}}, true

@@ -64,6 +64,7 @@ func fields[S, M any]() protofield.Mapping[S, M] {
 		protofield.Convert("", encodePlace, decodePlace),
 		protofield.Convert("", encodeHeaders, decodeHeaders),
 		protofield.Convert("", content.Checksum.String, decodeChecksum),
+		protofield.Convert("", content.Checksums.String, decodeChecksums),
 		protofield.Convert("", EncodeError, DecodeError),
 		protofield.Convert("", pages.RefProto, pages.RefOf),
 		protofield.Convert("", pages.CountsProto, pages.CountsOf),

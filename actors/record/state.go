@@ -227,6 +227,13 @@ func decodeChecksum(s string) content.Checksum {
 	return content.Checksum{Algorithm: algorithm, Digits: digits}
 }
 
+func decodeChecksums(s string) (sums content.Checksums) {
+	for text := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' }) {
+		sums = append(sums, decodeChecksum(text))
+	}
+	return sums
+}
+
 func decodePart(plan parts.Plan, p *recordpb.Part) parts.Part {
 	offset, _ := plan.Part(int(p.Number))
 	return parts.Part{Number: int(p.Number), Offset: offset, Size: p.Size, ETag: decodeString(p.Etag), CRC64: p.Crc64}

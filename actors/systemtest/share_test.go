@@ -121,7 +121,7 @@ func TestShareWithoutLeader(t *testing.T) {
 }
 
 // TestShareChecksums gives one of the transfers a wrong checksum. Only that transfer fails, after
-// fetching the content itself.
+// fetching the content once more.
 func TestShareChecksums(t *testing.T) {
 	t.Parallel()
 	for _, wrong := range []string{"s0", "s2"} {
@@ -145,7 +145,7 @@ func TestShareChecksums(t *testing.T) {
 				if view := b.Want(sys, wrong, transfer.PhaseFailed); view.State.Err.Code != errcode.Mismatch {
 					b.Error(view.State.Err)
 				}
-				b.served(2, 4)
+				b.served(3, 4)
 			})
 		})
 	}

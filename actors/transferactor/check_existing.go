@@ -99,7 +99,7 @@ func (k *keptCheck) compare(ctx context.Context) (examined transfer.KeptExamined
 		return examined, errcode.Errorf(errcode.DestExists, "destination already exists, and cannot be compared with the source")
 	}
 	examined.Size = proof.Source.Size
-	examined.Digests = transfer.Digested{SHA256: k.spec.SHA256, Other: k.spec.Declared.Digits} // findCopy verified them
+	examined.Digests = transfer.Digested{Sums: k.spec.Checksums()} // findCopy verified them
 	return examined, nil
 }
 
@@ -133,6 +133,6 @@ func (k *keptCheck) examine(ctx context.Context) (examined transfer.KeptExamined
 		return examined, cmp.Or(err, ctx.Err())
 	}
 	examined.ETag = resp.File.ETag
-	examined.Digests.SHA256, examined.Digests.Other = digester.Sums()
+	examined.Digests.Sums = digester.Sums()
 	return examined, nil
 }

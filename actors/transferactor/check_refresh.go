@@ -29,7 +29,7 @@ func (t *transferActor) recheck() func(context.Context) transfer.Event {
 		case there == nil:
 			return nil
 		}
-		verified := transfer.Digested{SHA256: spec.SHA256, Other: spec.Declared.Digits}
+		verified := transfer.Digested{Sums: spec.Checksums()}
 		return transfer.KeptExamined{Size: there.Size, ETag: there.ETag, Digests: verified}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/systemtest"
 	"godwit/storage/backend"
+	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -55,8 +56,8 @@ func TestChecksumCoversBytesHashedBeforeKill(t *testing.T) {
 		}
 		c.Kill("n1", true)
 		c.Objects.Damage(1)
-		if state := c.Await(c.Start("n1"), "t").State; state.Err == nil || state.Err.Code != errcode.Mismatch {
-			c.Errorf("transfer is %s with error %v, want %s", state.Phase, state.Err, errcode.Mismatch)
+		if state := c.Await(c.Start("n1"), "t").State; state.Phase != transfer.PhaseCompleted || state.Changes != 1 {
+			c.Errorf("transfer is %s with error %v after %d restarts, want a second download", state.Phase, state.Err, state.Changes)
 		}
 	})
 }

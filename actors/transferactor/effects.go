@@ -335,8 +335,7 @@ func (t *transferActor) digest(ctx actor.Context, e transfer.Digest) {
 		if err := prefix.Extend(c, store, e.Upload, size); err != nil {
 			return storeFailed(err)
 		}
-		sum, other := prefix.Sums()
-		return transfer.Digested{SHA256: sum, Other: other}
+		return transfer.Digested{Sums: prefix.Sums()}
 	})
 }
 

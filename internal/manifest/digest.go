@@ -3,12 +3,14 @@ package manifest
 import (
 	"encoding/base64"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // algorithmsBySize maps digest sizes in bytes to the supported algorithms.
@@ -188,13 +190,24 @@ func (b *builder) warnIfDigest(f field) {
 	}
 }
 
-// FragmentChecksums returns the digest in a web URL's fragment, in the "#sha256=HEX" form that package indexes use. It
-// fails with checksum.invalid if the digest is malformed.
+// archiveExtensions lists the files whose URL may end in a bare digest, as in conda's lists. In other URLs, such a
+// fragment may be an anchor or a commit.
+var archiveExtensions = []string{".conda", ".bz2", ".gz", ".tgz", ".xz", ".zst", ".tar", ".zip", ".whl", ".jar"}
+
+// FragmentChecksums returns the digest in a web URL's fragment: "#sha256=HEX" as package indexes write it, or
+// "#sha256:HEX" or a bare MD5 or SHA-256 as conda does. It fails with checksum.invalid if the digest is malformed.
 func FragmentChecksums(url string) (content.Checksums, *errcode.Error) {
-	_, fragment, _ := strings.Cut(url, "#")
+	file, fragment, _ := strings.Cut(url, "#")
+	if fragment == "" || !isWeb(url) {
+		return nil, nil
+	}
+	bare, _ := content.ReadChecksum(fragment)
+	if (bare.Algorithm == "md5" || bare.Algorithm == "sha256") && slices.Contains(archiveExtensions, path.Ext(place.FileName(file))) {
+		return content.Checksums{bare}, nil
+	}
 	for parameter := range strings.SplitSeq(fragment, "&") {
-		if algorithm, digits, found := strings.Cut(parameter, "="); found && isWeb(url) && isSupported(algorithm) {
-			sum, e := content.DecodeChecksum(algorithm, digits)
+		if i := strings.IndexAny(parameter, "=:"); i >= 0 && isSupported(parameter[:i]) {
+			sum, e := content.DecodeChecksum(parameter[:i], parameter[i+1:])
 			if e != nil {
 				return nil, errcode.Errorf(e.Code, "URL fragment is not a valid checksum: %s", e.Message)
 			}

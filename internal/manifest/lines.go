@@ -210,7 +210,8 @@ func isBlank(r rune) bool {
 }
 
 func isComment(trimmed string) bool {
-	return strings.Trim(trimmed, ",;\t ") == "" || strings.HasPrefix(trimmed, "#")
+	isCondaMarker := strings.TrimSpace(trimmed) == "@EXPLICIT"
+	return strings.Trim(trimmed, ",;\t ") == "" || strings.HasPrefix(trimmed, "#") || isCondaMarker
 }
 
 func (p *lineParser) line(n int, text string) error {

@@ -74,8 +74,7 @@ func mayMatch(resp *backend.Response, want content.Checksum) (bool, error) {
 	again.err = io.EOF
 	digester := content.NewDigester(want.Algorithm)
 	_, _ = digester.Write(body) // never fails
-	sum, other := digester.Sums()
-	return want.Digits == sum || want.Digits == other, nil
+	return digester.Sum() == want.Digits, nil
 }
 
 // ReadPrevious describes the file at a destination, which need not exist. If the file cannot be read,

@@ -1,7 +1,6 @@
 package filecopy
 
 import (
-	"cmp"
 	"hash"
 	"io"
 
@@ -77,7 +76,7 @@ func (r *Reader) checkEnd() error {
 	for _, c := range r.checks {
 		got := content.CRC64Checksum(r.crc.Sum64()).Digits
 		if c.digester != nil {
-			got = cmp.Or(c.digester.Sums())
+			got = c.digester.Sum()
 		}
 		switch {
 		case got == c.want.Digits:

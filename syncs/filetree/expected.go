@@ -55,11 +55,11 @@ func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error
 			Source:        e.From.At(e.Path).End,
 			Destination:   e.To.At(e.Path).End,
 			ObjectHeaders: e.Spec.Template.ObjectHeaders,
-			Declared:      e.Spec.Checksums[e.Path],
 		},
 		Listing:  webpage.CompareListing(e.Listed, &got, resp.Validator.Encoding != "" && got.Size != e.Listed.Size),
 		Previous: e.previous,
 	}
+	check.Spec.Declare(e.Spec.Checksums[e.Path])
 	_, refusal, err := check.Judge(ctx, resp) // a listed file never causes a warning
 	if refusal != nil {
 		return refusal

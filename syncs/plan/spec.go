@@ -269,11 +269,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 		// Require the listed size, so that a file that is still being written fails instead of being copied incomplete.
 		f.Size = max(e.Source.Size, content.UnknownSize)
 	}
-	if sum := s.Checksums[e.Path]; sum.Algorithm == "sha256" {
-		f.SHA256 = sum.Digits
-	} else {
-		f.Declared = sum
-	}
+	f.Declare(s.Checksums[e.Path])
 	f, err := request.Normalize(f)
 	return f.In(namespace.Of(s.Name)), err
 }

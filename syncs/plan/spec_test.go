@@ -91,7 +91,7 @@ func TestLargeFileSpec(t *testing.T) {
 	s.Checksums = map[string]content.Checksum{"d/a b": sum}
 	spec := normalized(t, s)
 	f, e := spec.File("id", &plan.Entry{Path: "d/a b"})
-	if e != nil || f.Source.URL() != "https://example.com/pub/d/a%20b" || f.Outgoing.Name != "d/a b" || f.Declared != sum || f.Replaces() {
+	if e != nil || f.Source.URL() != "https://example.com/pub/d/a%20b" || f.Outgoing.Name != "d/a b" || f.Declared.Strongest() != sum || f.Replaces() {
 		t.Errorf("new file: %+v, %v", f, e)
 	}
 	if f, e = spec.File("id", &plan.Entry{Path: "b", Destination: &content.Version{}}); e != nil || !f.Replaces() || f.HasChecksum() {

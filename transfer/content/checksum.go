@@ -89,7 +89,8 @@ func invalidChecksum(format string, args ...any) *errcode.Error {
 	return errcode.Invalid(errcode.Checksum, "checksum", format, args...)
 }
 
-// Checksums is a list of digests of the same content, with at most one per algorithm and the strongest first.
+// Checksums is a list of digests of the same content, with at most one per algorithm. [Checksums.Add] keeps the
+// strongest first.
 type Checksums []Checksum
 
 // Add returns the union of c and more, without modifying c. It fails with checksum.mismatch if two
@@ -105,6 +106,23 @@ func (c Checksums) Add(more ...Checksum) (Checksums, *errcode.Error) {
 		}
 	}
 	return c, nil
+}
+
+// String returns the checksums separated by commas.
+func (c Checksums) String() string {
+	texts := make([]string, len(c))
+	for i, sum := range c {
+		texts[i] = sum.String()
+	}
+	return strings.Join(texts, ",")
+}
+
+// Digits returns the digest in the given algorithm, or "" if there is none.
+func (c Checksums) Digits(algorithm string) string {
+	if i := slices.IndexFunc(c, func(sum Checksum) bool { return sum.Algorithm == algorithm }); i >= 0 {
+		return c[i].Digits
+	}
+	return ""
 }
 
 // Strongest returns the strongest checksum, or the zero value if there is none.

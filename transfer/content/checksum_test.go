@@ -61,7 +61,7 @@ func TestReadChecksumSpellings(t *testing.T) {
 	resumed := NewDigester("sha384")
 	restored := resumed.Restore(d.State())
 	_, _ = resumed.Write([]byte("wit"))
-	if _, got := resumed.Sums(); !restored || got != want.Digits {
+	if got := resumed.Sum(); !restored || got != want.Digits {
 		t.Errorf("computed %s, restored %t", got, restored)
 	}
 }

@@ -44,14 +44,14 @@ const CRC64 = "crc64nvme"
 // CRC64Checksum returns a CRC-64/NVME as a checksum.
 func CRC64Checksum(sum uint64) Checksum { return Checksum{CRC64, fmt.Sprintf("%016x", sum)} }
 
-// gitBlob is the name prefix for Git's blob hash algorithm. The file size follows the prefix, because Git hashes the
-// size before the content.
-const gitBlob = "git-blob/"
+// gitHashes maps the names of Git's blob hash algorithms to their hash functions. A slash and the file size follow the
+// name, because Git hashes the size before the content.
+var gitHashes = map[string]func() hash.Hash{gitBlob: sha1.New, gitBlobSHA256: sha256.New}
 
-// GitBlobChecksum returns the Git hash of a file of the given size as a checksum.
-func GitBlobChecksum(size int64, digits string) Checksum {
-	return Checksum{fmt.Sprint(gitBlob, size), digits}
-}
+const (
+	gitBlob       = "git-blob"
+	gitBlobSHA256 = "git-blob-sha256"
+)
 
 // serverAlgorithms lists the digest algorithms that servers may report, cheapest first.
 var serverAlgorithms = append([]algorithm{
@@ -71,7 +71,7 @@ func ServerChecksum(sums map[string][]byte) Checksum {
 	return Checksum{}
 }
 
-// Digester computes the SHA-256 of content, a digest in one other algorithm, or both.
+// Digester computes the digests of content in several algorithms.
 type Digester struct {
 	names  []string
 	hashes []hash.Hash
@@ -81,8 +81,8 @@ type Digester struct {
 func NewDigester(names ...string) *Digester {
 	d := &Digester{names: names}
 	for _, name := range names {
-		if size, ok := strings.CutPrefix(name, gitBlob); ok {
-			h := sha1.New()
+		if git, size, ok := strings.Cut(name, "/"); ok {
+			h := gitHashes[git]()
 			_, _ = h.Write([]byte("blob " + size + "\x00")) // never fails
 			d.hashes = append(d.hashes, h)
 			continue
@@ -126,18 +126,16 @@ func (d *Digester) Restore(state []byte) bool {
 	return len(state) == 0
 }
 
-// Sums returns the SHA-256 and the digest in the other algorithm, in hex. A digest that was not
-// computed is "".
-func (d *Digester) Sums() (sum, other string) {
+// Sum returns the digest in the first algorithm, in hex.
+func (d *Digester) Sum() string { return hex.EncodeToString(d.hashes[0].Sum(nil)) }
+
+// Sums returns the digests, in the order of their algorithms in the call of [NewDigester].
+func (d *Digester) Sums() Checksums {
+	var sums Checksums
 	for i, h := range d.hashes {
-		digits := hex.EncodeToString(h.Sum(nil))
-		if d.names[i] == "sha256" {
-			sum = digits
-		} else {
-			other = digits
-		}
+		sums = append(sums, Checksum{d.names[i], hex.EncodeToString(h.Sum(nil))})
 	}
-	return sum, other
+	return sums
 }
 
 func marshalHash(h hash.Hash) []byte {

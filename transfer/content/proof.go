@@ -1,7 +1,6 @@
 package content
 
 import (
-	"cmp"
 	"crypto/md5"
 	"fmt"
 	"hash"
@@ -38,14 +37,26 @@ func TagChecksum(etag string) Checksum {
 	return Checksum{partsMD5, tag}
 }
 
+// Prefixes in the ETags of a repository's files. They tell hashes of 64 digits from the SHA-256 of the content.
+const (
+	// GitTagPrefix marks a Git blob ID in a repository of the SHA-256 format.
+	GitTagPrefix = "git-"
+	// XetTagPrefix marks a hash of Hugging Face's Xet storage, which identifies a version but cannot be verified.
+	XetTagPrefix = "xet-"
+)
+
 // RepositoryChecksum interprets an ETag from a Git-based repository as a SHA-256 or Git blob hash. It returns the zero
 // value if the ETag is neither.
 func RepositoryChecksum(etag string, size int64) Checksum {
-	switch sum, _ := ReadChecksum(strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)); sum.Algorithm {
-	case "sha256":
+	digits, isBlob := strings.CutPrefix(BareTag(etag), GitTagPrefix)
+	switch sum, _ := ReadChecksum(digits); {
+	case sum.Algorithm == "sha256" && !isBlob:
 		return sum
-	case "sha1":
-		return GitBlobChecksum(size, sum.Digits)
+	case size < 0:
+	case sum.Algorithm == "sha256":
+		return Checksum{fmt.Sprint(gitBlobSHA256, "/", size), sum.Digits}
+	case sum.Algorithm == "sha1":
+		return Checksum{fmt.Sprint(gitBlob, "/", size), sum.Digits}
 	}
 	return Checksum{}
 }
@@ -87,7 +98,7 @@ func (p *Proof) Write(data []byte) (int, error) {
 // Holds reports whether the content matches the checksum. Call it once, after the last write.
 func (p *Proof) Holds() bool {
 	if p.digester != nil {
-		return cmp.Or(p.digester.Sums()) == p.want.Digits
+		return p.digester.Sum() == p.want.Digits
 	}
 	return slices.ContainsFunc(p.guesses, func(guess *partsHash) bool { return guess.finish() == p.want.Digits })
 }

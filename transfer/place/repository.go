@@ -29,9 +29,9 @@ const CommitHeader = "X-Repo-Commit"
 // DefaultRevision is the branch of a URL without a revision.
 const DefaultRevision = "main"
 
-// IsCommit reports whether a revision is the full hash of a commit.
+// IsCommit reports whether a revision is the full hash of a commit, in Git's SHA-1 or SHA-256 format.
 func IsCommit(revision string) bool {
-	return len(revision) == 40 && strings.Trim(revision, "0123456789abcdef") == ""
+	return (len(revision) == 40 || len(revision) == 64) && strings.Trim(revision, "0123456789abcdef") == ""
 }
 
 // repoTypes are the types of repositories, the default first.

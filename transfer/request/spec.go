@@ -2,6 +2,7 @@ package request
 
 import (
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,8 +96,8 @@ type Spec struct {
 	Settings Fingerprint `record:",inline"`
 	// SHA256 is the expected SHA-256 digest in lowercase hex, or "".
 	SHA256 string `record:"sha256"`
-	// Declared is the expected checksum if it uses an algorithm other than SHA-256.
-	Declared content.Checksum `record:"declared_checksum"`
+	// Declared holds the expected checksums in algorithms other than SHA-256.
+	Declared content.Checksums `record:"declared_checksum"`
 	// WantSHA256 computes the SHA-256 digest even if none is expected.
 	WantSHA256 bool `record:"want_sha256"`
 	// RemoteTime preserves the source's modification time.
@@ -250,7 +251,7 @@ func (s *Spec) HasRateLimit() bool { return s.HasOwnRate() || s.TotalRate != "" 
 func (s *Spec) HasOwnRate() bool { return s.RateLimit > 0 || s.RateSchedule != "" }
 
 // HasChecksum reports whether an expected checksum is set.
-func (s *Spec) HasChecksum() bool { return s.SHA256 != "" || s.Declared != (content.Checksum{}) }
+func (s *Spec) HasChecksum() bool { return s.SHA256 != "" || len(s.Declared) > 0 }
 
 // Checksums returns the expected checksums.
 func (s *Spec) Checksums() []content.Checksum {
@@ -258,10 +259,18 @@ func (s *Spec) Checksums() []content.Checksum {
 	if s.SHA256 != "" {
 		sums = append(sums, content.Checksum{Algorithm: "sha256", Digits: s.SHA256})
 	}
-	if s.Declared != (content.Checksum{}) {
-		sums = append(sums, s.Declared)
+	return append(sums, s.Declared...)
+}
+
+// Declare adds an expected checksum, unless it is the zero value.
+func (s *Spec) Declare(sum content.Checksum) {
+	switch sum.Algorithm {
+	case "":
+	case "sha256":
+		s.SHA256 = sum.Digits
+	default:
+		s.Declared = append(slices.Clip(s.Declared), sum)
 	}
-	return sums
 }
 
 // Server returns the source of a download or the destination of an upload. HTTP options apply to this side.

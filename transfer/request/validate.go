@@ -168,13 +168,15 @@ func checkBody(s *Spec) *errcode.Error {
 }
 
 func normalizeChecksum(s *Spec) *errcode.Error {
-	if s.Declared != (content.Checksum{}) {
-		declared, err := content.ReadChecksum(s.Declared.String())
+	var declared content.Checksums
+	for _, given := range s.Declared {
+		sum, err := content.ReadChecksum(given.String())
 		if err != nil {
 			return err
 		}
-		s.Declared = declared
+		declared = append(declared, sum)
 	}
+	s.Declared = declared
 	if s.SHA256 == "" {
 		return nil
 	}

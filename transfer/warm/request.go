@@ -42,11 +42,7 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 		if e != nil {
 			return d.In(ns), e
 		}
-		if sum.Algorithm == "sha256" {
-			d.SHA256 = sum.Digits
-		} else {
-			d.Declared = sum
-		}
+		d.Declare(sum)
 	}
 	if d.Source.Scheme().IsLocal() && s.Spec.Download.Source.Scheme().OverNetwork() {
 		return d.In(ns), errcode.Invalid(errcode.URLScheme, "source", "a list fetched from a server must not refer to local files")

@@ -3650,7 +3650,7 @@ components:
         sha384:
           type: string
         sha512:
-          description: Declared checksums in lower-case hex, which are compared with the content. At most one of these may be declared.
+          description: Declared checksums in lower-case hex, which are compared with the content.
           type: string
       type: object
     CompareNamesRequest:

@@ -157,20 +157,22 @@ func response(st *transfer.State) *pb.Response {
 // returns nil if there are none.
 func checksums(st *transfer.State) *pb.Checksums {
 	out := &pb.Checksums{Sha256: cmp.Or(st.SHA256, st.Spec.SHA256)}
-	switch st.Spec.Declared.Algorithm {
-	case "sha512":
-		out.Sha512 = new(st.Spec.Declared.Digits)
-	case "sha384":
-		out.Sha384 = new(st.Spec.Declared.Digits)
-	case "sha1":
-		out.Sha1 = new(st.Spec.Declared.Digits)
-	case "md5":
-		out.Md5 = new(st.Spec.Declared.Digits)
+	for _, sum := range st.Spec.Declared {
+		switch sum.Algorithm {
+		case "sha512":
+			out.Sha512 = new(sum.Digits)
+		case "sha384":
+			out.Sha384 = new(sum.Digits)
+		case "sha1":
+			out.Sha1 = new(sum.Digits)
+		case "md5":
+			out.Md5 = new(sum.Digits)
+		}
 	}
 	if st.HasCRC64 {
 		out.Crc64Nvme = base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, st.CRC64))
 	}
-	if out.Sha256 == "" && st.Spec.Declared.Digits == "" && out.Crc64Nvme == "" {
+	if out.Sha256 == "" && len(st.Spec.Declared) == 0 && out.Crc64Nvme == "" {
 		return nil
 	}
 	return out

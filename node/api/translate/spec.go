@@ -86,8 +86,6 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	switch {
 	case m.GetChecksums().GetCrc64Nvme() != "":
 		return unsupported("checksums.crc64nvme", "expected checksum must be SHA-256, SHA-512, SHA-384, SHA-1 or MD5")
-	case declaredTwice(m.GetChecksums()):
-		return errcode.FieldErrorf(errcode.Checksum, "transfer.checksums", "only one of SHA-512, SHA-384, SHA-1 and MD5 can be set")
 	case ofTasksOnly(m.GetResolver()):
 		return unsupported("resolver", "resolver supports only the url and secret fields")
 	case m.GetDigest() != "" && m.GetDigest() != "sha256" && (m.GetDigest() != "sha384" || m.GetChecksums().GetSha384() == ""):
@@ -210,22 +208,17 @@ func Named(v protoreflect.Enum) bool {
 	return v.Number() != 0 && v.Descriptor().Values().ByNumber(v.Number()) != nil
 }
 
-// toDeclared returns the declared checksum, if it uses an algorithm other than SHA-256.
-func toDeclared(c *pb.Checksums) content.Checksum {
-	switch {
-	case c.GetSha512() != "":
-		return content.Checksum{Algorithm: "sha512", Digits: c.GetSha512()}
-	case c.GetSha384() != "":
-		return content.Checksum{Algorithm: "sha384", Digits: c.GetSha384()}
-	case c.GetSha1() != "":
-		return content.Checksum{Algorithm: "sha1", Digits: c.GetSha1()}
-	case c.GetMd5() != "":
-		return content.Checksum{Algorithm: "md5", Digits: c.GetMd5()}
+// toDeclared returns the declared checksums in algorithms other than SHA-256, the strongest first.
+func toDeclared(c *pb.Checksums) (declared content.Checksums) {
+	for _, sum := range []content.Checksum{
+		{Algorithm: "sha512", Digits: c.GetSha512()},
+		{Algorithm: "sha384", Digits: c.GetSha384()},
+		{Algorithm: "sha1", Digits: c.GetSha1()},
+		{Algorithm: "md5", Digits: c.GetMd5()},
+	} {
+		if sum.Digits != "" {
+			declared = append(declared, sum)
+		}
 	}
-	return content.Checksum{}
-}
-
-func declaredTwice(c *pb.Checksums) bool {
-	sum := toDeclared(c)
-	return sum.Digits != c.GetSha512()+c.GetSha384()+c.GetSha1()+c.GetMd5()
+	return declared
 }

@@ -3188,8 +3188,7 @@ type Checksums struct {
 	Sha256 string `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	// Base64 of the eight bytes, big-endian, as S3 writes it.
 	Crc64Nvme string `protobuf:"bytes,2,opt,name=crc64nvme,proto3" json:"crc64nvme,omitempty"`
-	// Declared checksums in lower-case hex, which are compared with the content. At most one of these
-	// may be declared.
+	// Declared checksums in lower-case hex, which are compared with the content.
 	Sha512        *string `protobuf:"bytes,3,opt,name=sha512,proto3,oneof" json:"sha512,omitempty"`
 	Sha1          *string `protobuf:"bytes,4,opt,name=sha1,proto3,oneof" json:"sha1,omitempty"`
 	Md5           *string `protobuf:"bytes,5,opt,name=md5,proto3,oneof" json:"md5,omitempty"`

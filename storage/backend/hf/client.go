@@ -1,9 +1,9 @@
 // Package hf is the read-only backend for the Hugging Face Hub and its mirrors, for hf:// URLs.
 //
 // Files are fetched from /ID/resolve/REVISION/PATH, which may redirect to a CDN. A file's version is
-// its hash in the repository, regardless of what the CDN reports: the SHA-256 for LFS files and the
-// Git blob hash otherwise. The validator also records the commit, so later range requests are not
-// affected if the branch moves.
+// its hash in the repository, regardless of what the CDN reports: the SHA-256 for LFS files, the Xet
+// hash for large files without a SHA-256, and the Git blob hash otherwise. The validator also records
+// the commit, so later range requests are not affected if the branch moves.
 package hf
 
 import (
@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/internal/network"
@@ -50,7 +51,8 @@ func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Inf
 	return backend.StatByHead(ctx, c.openFile, at)
 }
 
-// openFile implements [Client.Open] without the access check. Every response includes the whole file's checksum.
+// openFile implements [Client.Open] without the access check. Every response includes the whole file's checksum,
+// unless the hub has only a Xet hash.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	file, e := place.ParseRepoPath(req.URL, "url")
 	if e != nil {
@@ -115,7 +117,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 		}
 		return nil, e
 	}
-	if e = c.identify(ctx, at, file, r, header); e != nil || describes {
+	if e = c.identify(ctx, req, file, r, header); e != nil || describes {
 		_ = r.Body.Close() // discard the content
 		r.Body = http.NoBody
 		r.Length = 0
@@ -127,7 +129,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 }
 
 // identify replaces the file metadata in r, which may come from a CDN, with the values reported by the hub.
-func (c *Client) identify(ctx context.Context, at backend.Location, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
+func (c *Client) identify(ctx context.Context, req backend.Request, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
 	commit := header.Get(place.CommitHeader)
 	if !place.IsCommit(commit) {
 		return c.notHub("response has no commit ID")
@@ -136,16 +138,16 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 	if !ok {
 		size = r.Size
 	}
-	sum := content.RepositoryChecksum(cmp.Or(header.Get("X-Linked-Etag"), header.Get("Etag")), size)
-	if sum.Digits == "" || size < 0 {
+	tag := tagOf(header, size, req.Validator)
+	if tag == "" || size < 0 {
 		file.Revision = commit
-		listed, e := c.lookUp(ctx, at, file)
+		listed, e := c.lookUp(ctx, req.Location(), file)
 		if e != nil {
 			return e
 		}
 		size = listed.Size
-		sum = content.RepositoryChecksum(listed.ETag, listed.Size)
-		if sum.Digits == "" {
+		tag = listed.ETag
+		if tag == "" {
 			return c.notHub("file has no hash")
 		}
 	}
@@ -156,18 +158,42 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 		r.Length = content.UnknownSize
 	}
 	r.Size = size
-	r.Checksum = sum
+	r.Checksum = content.RepositoryChecksum(tag, size)
 	r.ModTime = time.Time{}
 	r.Validator = content.Validator{
-		ETag:     `"` + sum.Digits + `"`,
+		ETag:     tag,
 		Date:     r.Validator.Date,
 		Resource: content.NotRedirected,
 		Revision: commit,
 	}
-	r.Redacted.ActualURL = place.RedactURL(at.URL())
+	r.Redacted.ActualURL = place.RedactURL(req.URL)
 	r.Redacted.Headers = append(r.Redacted.Headers, place.Header{Name: place.CommitHeader, Value: commit})
 	return nil
 }
+
+// tagOf returns a file's ETag from the hub's headers, or "" if only the listing can tell it. known is the version that the
+// request expects, which spares later ranges the listing.
+func tagOf(header http.Header, size int64, known content.Validator) string {
+	xet := header.Get("X-Xet-Hash")
+	tag := web.HubTag(header, cmp.Or(header.Get("X-Linked-Etag"), header.Get("Etag")))
+	switch {
+	case xet != "" && known.ETag == quote(content.XetTagPrefix+xet):
+		return known.ETag
+	case xet != "" && len(header.Get(place.CommitHeader)) == len(tag) && known.ETag != quote(tag): // it may be the ID of a pointer file
+		return ""
+	}
+	return checkedTag(tag, size)
+}
+
+// checkedTag returns tag in quotes, or "" if it is not a valid hash.
+func checkedTag(tag string, size int64) string {
+	if content.RepositoryChecksum(tag, size).Digits == "" {
+		return ""
+	}
+	return quote(strings.ToLower(tag))
+}
+
+func quote(tag string) string { return `"` + tag + `"` }
 
 func revisionOf(p place.RepoPath) string {
 	return url.PathEscape(cmp.Or(p.Revision, place.DefaultRevision))

@@ -25,6 +25,8 @@ func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasTo
 		e.Message = "hub rate limit exceeded"
 	case e.Status == http.StatusTooManyRequests:
 		e.Message = "hub rate limit exceeded; set HF_TOKEN for a higher limit"
+	case code == "EgressLimitReached":
+		e.Message = "hub download allowance is used up; wait until it renews, or set HF_TOKEN for an account with a higher one"
 	case code == "EntryNotFound":
 		set(errcode.SourceMissing, "%s has no file or folder %q at revision %s", p.ID, p.Path, cmp.Or(p.Revision, place.DefaultRevision))
 	case code == "RevisionNotFound":

@@ -90,10 +90,9 @@ func TestEveryFileHasTheListedHash(t *testing.T) {
 			r, got := read(t, c, req)
 			d := content.NewDigester(r.Checksum.Algorithm)
 			_, _ = d.Write(got)
-			sum, other := d.Sums()
 			intact := bytes.Equal(got, files[info.Path])
-			if info.ETag != r.Validator.ETag || (sum+other == r.Checksum.Digits) != intact || (!intact && !faults.Damaged) {
-				t.Errorf("%+v: %+v has %s and the content %s", faults, info, r.Checksum, sum+other)
+			if info.ETag != r.Validator.ETag || (d.Sum() == r.Checksum.Digits) != intact || (!intact && !faults.Damaged) {
+				t.Errorf("%+v: %+v has %s and the content %s", faults, info, r.Checksum, d.Sum())
 			}
 		}
 		if count != len(files) {

@@ -2,6 +2,7 @@ package hf
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"io"
 	"iter"
@@ -93,6 +94,8 @@ type treeEntry struct {
 	LFS *struct {
 		OID string `json:"oid"`
 	} `json:"lfs"`
+	// XetHash is set for a file in Xet storage. Without LFS, the hub knows no other hash of its content.
+	XetHash string `json:"xetHash"`
 }
 
 // info converts the entry to a backend.Info. prefix is the path of the listed folder.
@@ -109,12 +112,15 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "hub listed %q without a valid type and size", name)
 	}
 	info := backend.Info{Path: name, Size: *t.Size}
-	hash := t.OID
-	if t.LFS != nil {
-		hash = t.LFS.OID // masked in gated repositories without access
-	}
-	if sum := content.RepositoryChecksum(hash, info.Size); sum.Digits != "" {
-		info.ETag = `"` + sum.Digits + `"`
+	switch {
+	case t.LFS != nil:
+		info.ETag = checkedTag(t.LFS.OID, info.Size) // masked in gated repositories without access
+	case t.XetHash != "":
+		info.ETag = quote(content.XetTagPrefix + t.XetHash)
+	case len(t.OID) == 2*sha256.Size:
+		info.ETag = checkedTag(content.GitTagPrefix+t.OID, info.Size)
+	default:
+		info.ETag = checkedTag(t.OID, info.Size)
 	}
 	return info, nil
 }

@@ -170,7 +170,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			return nil, network.OpenError(errcode.Errorf(errcode.RedirectMany,
 				"stopped after %d redirects", max(c.config.MaxRedirects, 0)), h.url)
 		}
-		h.linked = cmp.Or(linkedChecksum(x.Response.Header), h.linked)
+		h.redirectHeaders = append(slices.Clip(h.redirectHeaders), x.Response.Header)
 		next, e := h.next(status, x.Response.Header["Location"])
 		if e != nil {
 			e.Status = status
@@ -346,10 +346,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	}
 	r.Redacted = network.RedactedResponse(h.url, x.Response.StatusCode, header)
 	r.NextLink = network.NextLink(header)
-	r.Checksum = checksumOf(header, r)
-	if h.linked.Digits != "" && r.Validator.Encoding == "" {
-		r.Checksum = h.linked
-	}
+	r.Checksum = h.checksum(header, r)
 	config := *c.config
 	if !r.Ranges || !r.Validator.Strong() {
 		// This download cannot be resumed, so be more tolerant of a slow response before aborting it.

@@ -45,9 +45,7 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 		return nil, e
 	}
 	r.Validator.Resource = resource
-	if h.linked.Digits != "" {
-		r.Checksum = h.linked
-	}
+	r.Checksum = h.checksum(nil, r)
 	return r, nil
 }
 

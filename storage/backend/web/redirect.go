@@ -10,7 +10,6 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/network/cookies"
 	"godwit/storage/backend"
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -42,8 +41,8 @@ type hop struct {
 	attempted []string
 	// cookies is the redirect chain's cookie jar.
 	cookies *cookies.Jar
-	// linked is the checksum of the requested file, if a redirect response provided one.
-	linked content.Checksum
+	// redirectHeaders holds the headers of the redirects so far, which may have the checksum of the requested file.
+	redirectHeaders []http.Header
 	// observe, if not nil, is called for each response.
 	observe func(from *url.URL, status int, header http.Header)
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"encoding/hex"
 	"io"
 	"net/http"
@@ -86,7 +85,7 @@ func (b *trailedBody) compare() *errcode.Error {
 			continue
 		}
 		want := hex.EncodeToString(sums[algorithm])
-		if found := cmp.Or(d.Sums()); len(want) == len(found) && want != found {
+		if found := d.Sum(); len(want) == len(found) && want != found {
 			return errcode.Errorf(errcode.Mismatch, "%s mismatch: server reported %s in the trailer, but the data has %s; "+
 				"retry, or pass the correct checksum to override the server's", algorithm, want, found)
 		}

@@ -63,7 +63,7 @@ func unhashed(t *testing.T, r *rig) int64 {
 	if _, err := io.Copy(want, r.source.Content().Reader(0)); err != nil {
 		t.Fatal(err)
 	}
-	if got, _ := hasher.Sums(); got != hex.EncodeToString(want.Sum(nil)) {
+	if got := hasher.Sum(); got != hex.EncodeToString(want.Sum(nil)) {
 		t.Errorf("SHA-256 = %s, want %x", got, want.Sum(nil))
 	}
 	return gen.Plan.Size - gen.HashedBytes

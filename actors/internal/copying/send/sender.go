@@ -156,8 +156,7 @@ func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event
 	case err != nil:
 		return transfer.StoreFailed{Err: asError(err)}
 	}
-	sum, other := digester.Sums()
-	return transfer.Digested{SHA256: sum, Other: other, CRC64: crc.Sum64()}
+	return transfer.Digested{Sums: digester.Sums(), CRC64: crc.Sum64()}
 }
 
 // limiter applies a run's rate limit to bytes that are read from a server without being sent.

@@ -151,16 +151,7 @@ func readChecksums(ctx context.Context, f filemove.File, etag string, declared [
 	if err != io.EOF { //nolint:errorlint // a wrapped EOF is a lost connection
 		return nil, cmp.Or(err, ctx.Err())
 	}
-	sums := []content.Checksum{content.CRC64Checksum(crc.Sum64())}
-	sha256, other := digester.Sums()
-	for _, algorithm := range algorithms {
-		if algorithm == "sha256" {
-			sums = append(sums, content.Checksum{Algorithm: algorithm, Digits: sha256})
-		} else {
-			sums = append(sums, content.Checksum{Algorithm: algorithm, Digits: other})
-		}
-	}
-	return sums, nil
+	return append([]content.Checksum{content.CRC64Checksum(crc.Sum64())}, digester.Sums()...), nil
 }
 
 // askSources queries the source and its mirrors, and returns the metadata from the first one that responds. If none

@@ -253,7 +253,7 @@ func (c *ensuring) compareResult(ctx context.Context) (inspect.Comparison, error
 	}
 	if c.facts.Checksum != current.NotAsked { // the file is known not to have them
 		spec.SHA256 = ""
-		spec.Declared = content.Checksum{}
+		spec.Declared = nil
 	}
 	compared, err := c.in.compareDownload(ctx, spec, c.there, c.result, policy)
 	if err != nil && ctx.Err() != nil {
@@ -308,7 +308,7 @@ func (c *ensuring) compareProgress(ctx context.Context) (inspect.Comparison, err
 	ctx, cancel := context.WithDeadline(ctx, c.checkUntil)
 	defer cancel()
 	spec.SHA256 = ""
-	spec.Declared = content.Checksum{}
+	spec.Declared = nil
 	copying := &current.Remembered{Source: current.Source{Validator: last.Gen.Validator, Size: last.Size()}}
 	return c.in.Inspector.CompareWith(ctx, spec, current.Destination{Hidden: true}, copying, current.Policy{TrustHidden: true})
 }

@@ -79,7 +79,7 @@ func (f *file) name() string { return resultName(f.request.Destination()) }
 func resultName(url string) string { return cli.Printable(path.Base(place.NameInStore(url))) }
 
 // declareChecksums sets a download's expected checksums to those given by the user, plus the strongest one found in an
-// input list or Metalink. A transfer can have at most one SHA-256 checksum and one checksum of another type.
+// input list or Metalink.
 func (dl *downloader) declareChecksums(f *file) error {
 	own := f.read()
 	if len(own.required)+len(own.listed) == 0 {
@@ -93,24 +93,8 @@ func (dl *downloader) declareChecksums(f *file) error {
 			Advice:  "Check that the checksum and the list or Metalink refer to the same version of the file.",
 		}
 	}
-	var declared []content.Checksum
-	fits := func(sum content.Checksum) bool {
-		return sum.Algorithm == "sha256" || !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d != sum && d.Algorithm != "sha256" })
-	}
-	for _, sum := range own.required {
-		if !fits(sum) {
-			return cli.Usagef("%s: cannot verify two checksums unless one is SHA-256; specify only the stronger one", f.name())
-		}
-		declared = append(declared, sum)
-	}
-	if i := slices.IndexFunc(all, fits); i >= 0 {
-		declared = append(declared, all[i])
-		if i > 0 && !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d.Algorithm == "sha256" }) {
-			dl.warn("ignoring the %s checksum in the list: using the %s checksum from the command line", all[0].Algorithm, all[i].Algorithm)
-		}
-	}
 	t := f.request.Message()
-	for _, sum := range declared {
+	for _, sum := range append(slices.Clip(own.required), own.entry.Checksums.Strongest(), all.Strongest()) {
 		if err := declareChecksum(t, sum.String()); err != nil {
 			return cli.WithLocation(err, f.name())
 		}
