@@ -59,8 +59,12 @@ func TestSyncKeepsItsIndexAtAnotherEndpoint(t *testing.T) {
 	}
 	nodetest.Must(p.c.UpdateRemote(p.ctx, s3Remote("lake", next), "s3.endpoint", "secret"))(p)
 	run := p.rerun("s")
-	if run.GetStatus() != pb.Sync_COMPLETED || run.GetCounts().GetDeleted() != 1 || run.GetCounts().GetUnchanged() != 1 {
+	if run.GetStatus() != pb.Sync_NEEDS_APPROVAL || run.GetPendingDeletions() != 2 || run.GetCounts().GetUnchanged() != 1 {
 		t.Errorf("the run has ended as %v", run)
+	}
+	nodetest.Must(p.c.AcknowledgeSync(p.ctx, "s", 0))(p)
+	if run = p.rerun("s"); run.GetStatus() != pb.Sync_COMPLETED || run.GetCounts().GetDeleted() != 1 {
+		t.Errorf("the run after the acknowledgment has ended as %v", run)
 	}
 	for name, want := range map[string]string{"same": "content", "other": "content", "missing": "content", "removed": "", "foreign": "content"} {
 		if got := string(next.Objects()["data/ml/to/"+name]); got != want {

@@ -215,7 +215,7 @@ func TestSameCommandInAnotherAccount(t *testing.T) {
 		if err := os.Rename(file, file+"2"); err != nil {
 			t.Fatal(err)
 		}
-		w.succeeds(t, "sync", folder, bucket+"to/", "--delete", "--max-delete=off")
+		w.exits(t, 5, "sync", folder, bucket+"to/", "--delete", "--max-delete=off")
 		wantInOutput(t, w.exits(t, 7, "sync", "run", "named"), "was created for "+one.url)
 		two.wantKeys(t, "copy", "named/foreign", "own", "to/file", "to/file2")
 
