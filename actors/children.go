@@ -5,7 +5,6 @@ import (
 
 	"godwit/actors/record"
 	"godwit/storage/backend"
-	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/request"
 )
@@ -32,11 +31,6 @@ type warmNode struct{ *System }
 // DeleteCompletion deletes a completion group. It keeps an unreadable group, because no user asked to delete it.
 func (w warmNode) DeleteCompletion(ctx context.Context, id string) error {
 	return w.Requests.DeleteCompletion(ctx, id, false)
-}
-
-func (w warmNode) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
-	found, err := w.Inspect(ctx, spec, content.Validator{}, limit)
-	return found.Content, found.Size, err
 }
 
 func (w warmNode) IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error) {

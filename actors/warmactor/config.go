@@ -6,7 +6,9 @@ import (
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/copying/children"
 	"godwit/actors/internal/requests/groups"
+	"godwit/actors/internal/requests/inspect"
 	"godwit/transfer/completion"
+	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/request"
 )
@@ -26,8 +28,8 @@ type Node interface {
 	RecreateCompletion(ctx context.Context, spec completion.Spec) (groups.Completion, bool, error)
 	EnableCompletion(ctx context.Context, id string) (groups.Completion, error)
 	DeleteCompletion(ctx context.Context, id string) error
-	// ReadSource returns up to limit bytes of a download's source, and its size.
-	ReadSource(ctx context.Context, spec request.Spec, limit int64) (content []byte, size int64, err error)
+	// Inspect describes a download's source, and returns up to read bytes of it.
+	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (inspect.Inspected, error)
 	// IsCurrent reports whether a download's destination matches its source. The returned source is nil if the source
 	// was not queried.
 	IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error)

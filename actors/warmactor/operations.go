@@ -12,11 +12,13 @@ import (
 	"sync/atomic"
 
 	"godwit/actors/internal/requests/groups"
+	"godwit/actors/internal/requests/inspect"
 	"godwit/internal/manifest"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -62,22 +64,15 @@ func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) 
 }
 
 func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string, _ *errcode.Error) {
-	text := w.spec.List
-	if source := w.spec.Download; source.Source.URL() != "" {
-		source.ID = w.spec.Name
-		source.Destination.Place = place.Place{}
-		err := w.try(ctx, func() (err error) {
-			text, _, err = w.Node.ReadSource(ctx, source, warm.MaxList+1)
-			return err
-		})
+	pages := [][]byte{w.spec.List}
+	if first := w.spec.Download.Source.URL(); first != "" {
+		var err error
+		pages, err = manifest.ReadPages(first, warm.MaxList, func(url string) (manifest.Page, error) { return w.readPage(ctx, url) })
 		if err != nil {
 			return nil, nil, backend.AsError(err)
 		}
 	}
-	if len(text) > warm.MaxList {
-		return nil, nil, errcode.Errorf(errcode.TooLarge, "list is larger than 1 MiB")
-	}
-	parsed, err := manifest.Parse(text, manifest.Options{MaxBytes: warm.MaxList})
+	parsed, err := manifest.ParsePages(pages, manifest.Options{MaxBytes: warm.MaxList})
 	if coded, ok := errors.AsType[*errcode.Error](err); ok {
 		return nil, nil, listError(coded.Message)
 	} else if err != nil {
@@ -97,6 +92,22 @@ func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string,
 		list[i] = listEntry(e)
 	}
 	return list, parsed.Warnings, nil
+}
+
+// readPage fetches one page of the list. Credentials go only to the server of the first page.
+func (w *work) readPage(ctx context.Context, url string) (manifest.Page, error) {
+	spec := w.spec.Download
+	spec.ID = w.spec.Name
+	if place.OriginOf(url) != place.OriginOf(spec.Source.URL()) {
+		spec.Source.Headers = slices.DeleteFunc(slices.Clone(spec.Source.Headers), place.Header.StaysWithServer)
+	}
+	spec.Source.Place = place.Of(url)
+	var found inspect.Inspected
+	err := w.try(ctx, func() (err error) {
+		found, err = w.Node.Inspect(ctx, spec, content.Validator{}, warm.MaxList+1)
+		return err
+	})
+	return manifest.Page{Text: found.Content, URL: found.Response.ActualURL, NextLink: found.NextLink}, err
 }
 
 func listError(why string) *errcode.Error {
@@ -171,9 +182,9 @@ func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (
 	if w.spec.MaxBytes > 0 && d.Size < 0 {
 		spec.Method = "HEAD"
 		_ = w.try(ctx, func() error { // the download will report the error
-			_, size, err := w.Node.ReadSource(ctx, spec, 0)
+			found, err := w.Node.Inspect(ctx, spec, content.Validator{}, 0)
 			if err == nil {
-				d.Size = size
+				d.Size = found.Size
 			}
 			return err
 		})

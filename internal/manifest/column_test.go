@@ -114,11 +114,43 @@ func TestBadLineOfJSONLines(t *testing.T) {
 func TestChecksumFileWithBase(t *testing.T) {
 	const sums = "MD5HEX  ./d/a\nSHA256HEX *b c#1%20\nSHA256 (d:e) = SHA256HEX\nMD5HEX f\nMD5HEX0  g\nh i\n"
 	checkOptions(t, Options{Base: "http://h/v/"}, sums,
-		"http://h/v/d/a md5:MD5HEX, http://h/v/b%20c%231%2520 sha256:SHA256HEX, http://h/v/d:e sha256:SHA256HEX, http://h/v/f md5:MD5HEX, http://h/v/h%20i !5")
+		"http://h/v/d/a >./d/a md5:MD5HEX, http://h/v/b%20c%231%2520 sha256:SHA256HEX, http://h/v/d:e sha256:SHA256HEX, http://h/v/f md5:MD5HEX, http://h/v/h%20i !5")
 	const signed = "-----BEGIN PGP SIGNED MESSAGE-----\r\nHash: SHA256\r\n\r\nMD5HEX  a\r\nMD5HEX0  b\r\n" +
 		"-----BEGIN PGP SIGNATURE-----\r\n\r\niQIz/BAEB\r\n=Ab0c\r\n-----END PGP SIGNATURE-----\r\n"
 	checkOptions(t, Options{Base: "http://h/"}, signed, "http://h/a md5:MD5HEX !5")
 	checkOptions(t, Options{Base: "s3://b/v"}, "MD5HEX  ./a b", "s3://b/v/a b md5:MD5HEX")
 	checkOptions(t, Options{Base: "http://h/v"}, "MD5HEX  a\nb", "http://h/a md5:MD5HEX, http://h/b", "add a slash")
 	checkOptions(t, Options{Base: "http://h/v"}, "/a\nMD5HEX  http://m/b", "http://h/a, http://m/b md5:MD5HEX")
+}
+
+func TestChecksumFileKeepsItsFolders(t *testing.T) {
+	for line, want := range map[string]string{
+		"MD5HEX *d/e/a b":    "http://h/v/d/e/a%20b >./d/e/a b",
+		"MD5HEX\td/a":        "http://h/v/d/a >./d/a",
+		"MD5 (d/a) = MD5HEX": "http://h/v/d/a >./d/a",
+		"d/a.csv MD5HEX":     "http://h/v/d/a.csv >./d/a.csv",
+		"MD5HEX  d/../../a":  "http://h/a",
+		"MD5HEX  /etc/a":     "http://h/etc/a",
+	} {
+		checkOptions(t, Options{Base: "http://h/v/"}, line, want+" md5:MD5HEX")
+	}
+}
+
+func TestFetchFileOfABag(t *testing.T) {
+	checkList(t, "http://h/1 17 data/raw/a b.bin\r\nhttp://h/2\t-\tdata/100%25%20.bin\ns3://b/3  0  ./data/c\n",
+		"http://h/1 >data/raw/a b.bin 17, http://h/2 >data/100%%20.bin, s3://b/3 >data/c")
+	checkOptions(t, Options{}, "http://h/1 - data/../../a", " !1")
+	for _, url := range []string{"http://h/Report 2024 final.pdf", "s3://b/song - live/a.mp3"} {
+		checkList(t, url, url)
+	}
+}
+
+func TestSampleSheets(t *testing.T) {
+	checkList(t, "sample,fastq_1,fastq_2,strandedness\na,http://h/a1,http://h/a2,auto\nb,http://h/b1,,auto", "http://h/a1, http://h/a2, http://h/b1")
+	checkList(t, "# run 7\nid\tbam\tbai\na\ts3://b/a\tftp://h/i", "s3://b/a, ftp://h/i")
+	checkList(t, "sample,fastq_1,fastq_2,md5_1,md5_2\na,http://h/1,http://h/2,MD5HEX,OTHERMD5", "http://h/1 md5:MD5HEX, http://h/2 md5:OTHERMD5")
+	checkList(t, "image_url,archive\nhttp://h/a,s3://b/a", "http://h/a")
+	checkList(t, "# from\tto\nhttp://h/a\tb", "http://h/a >b")
+	checkOptions(t, Options{Base: "http://h/"}, "a.bin\tx\nhttp://m/b\ty", "http://h/a.bin >x, http://m/b >y")
+	checkOptions(t, Options{Base: "http://h/"}, "README\tx\nhttp://m/b\ty", "http://h/README >x, http://m/b >y")
 }

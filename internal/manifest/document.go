@@ -66,7 +66,8 @@ func (b *builder) parseJSON(text []byte) error {
 			return err
 		}
 	}
-	for i, entry := range list {
+	for _, entry := range list {
+		b.lines++
 		var invalid error
 		switch {
 		case damaged && isBlankOrComment(entry):
@@ -75,10 +76,14 @@ func (b *builder) parseJSON(text []byte) error {
 		case damaged && !jsontext.Value(entry).IsValid(lenient):
 			invalid = errors.New("invalid JSON")
 		default:
-			invalid = b.add(i+1, append(b.flatten(entryMembers(bytes.TrimSpace(entry))), algorithm...))
+			members := entryMembers(bytes.TrimSpace(entry))
+			if len(list) == 1 { // the entry may be a whole page
+				members = slices.DeleteFunc(members, leadsToPage)
+			}
+			invalid = b.add(b.lines, append(b.flatten(members), algorithm...))
 		}
 		if invalid != nil {
-			if err := b.reject(i+1, string(entry), locate(invalid, unit, i+1)); err != nil {
+			if err := b.reject(b.lines, string(entry), locate(invalid, unit, b.lines)); err != nil {
 				return err
 			}
 		}
@@ -135,7 +140,7 @@ func (b *builder) findList(document []byte) (list [][]byte, algorithm []field, e
 	if document[0] == '[' {
 		return slices.Collect(elementsOf(document)), nil, nil
 	}
-	members := entryMembers(document)
+	members := slices.DeleteFunc(entryMembers(document), leadsToPage)
 	findArray := func(name string) int {
 		return slices.IndexFunc(members, func(m jsonMember) bool { return m.value[0] == '[' && strings.EqualFold(m.key, name) })
 	}

@@ -216,9 +216,12 @@ func (b *builder) usualSources(fields []field) []int {
 	}
 	var found []int
 	if !slices.ContainsFunc(fields, func(f field) bool { return f.isPlainURL() && f.value == "" }) {
+		hasURLColumn := slices.ContainsFunc(fields, func(f field) bool { return f.role == roleURL })
 		for i, f := range fields {
 			named := f.role == roleURL && (isSource(f.value) || isHostPath(f))
-			if named || (!f.member && (f.role == roleOther || f.role == roleDest) && onServer(f.value)) {
+			served := (f.role == roleOther || f.role == roleDest) && onServer(f.value)
+			inBucket := f.role == roleOther && isSource(f.value) && !hasURLColumn
+			if named || (!f.member && (served || inBucket)) {
 				found = append(found, i)
 			}
 		}
@@ -358,6 +361,8 @@ func entriesOf(files []file, fields []field, f field) []Entry {
 	for i, x := range files {
 		source := &fields[x.source]
 		switch {
+		case f.role == roleDigest && !f.member && strings.HasSuffix(x.subject, " "+f.subject): // md5_1 and fastq_1
+			return x.entries
 		case x.subject != f.subject || !f.isBeside(*source):
 		case !f.member, f.role != roleMirror && f.column > 0 && f.column == source.column: // parallel arrays
 			return x.entries

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/url"
 	"path"
 	"regexp"
@@ -45,7 +46,7 @@ func (b *builder) parseLines(text []byte) error {
 		b.options.URLColumn = ""
 	}
 	rowStart := 0
-	for n := bytes.Count(text[:start], newline) + 1; start < len(text); {
+	for n := b.lines + bytes.Count(text[:start], newline) + 1; start < len(text); {
 		line := p.nextRow(text[start:])
 		invalid := p.line(n, string(line)) // a copy, so that no entry keeps the whole text in memory
 		if p.row == n || p.row == 0 {
@@ -58,6 +59,7 @@ func (b *builder) parseLines(text []byte) error {
 		}
 		n += bytes.Count(line, newline) + 1
 		start += len(line) + 1
+		b.lines = n - 1
 	}
 	if p.hiddenRow > 0 {
 		p.warn("skipping rows that start with # as comments; the first is line %d; to download such a row, quote its first cell", p.hiddenRow)
@@ -252,6 +254,9 @@ func (p *lineParser) addRow(n int, text string) error {
 	if fields := p.checksumFields(text); fields != nil {
 		return p.add(n, fields)
 	}
+	if row := bagRow().FindStringSubmatch(text); row != nil && len(p.columns) == 0 {
+		return p.addBagRow(n, row[1], row[2], row[3])
+	}
 	if source := unquoteValue(text); source != text && len(p.columns) == 0 && !strings.Contains(text, "\t") {
 		return p.add(n, []field{{fieldName: fieldName{role: roleURL}, value: source, column: 1}})
 	}
@@ -274,9 +279,29 @@ func (p *lineParser) addRow(n int, text string) error {
 	return p.add(n, p.fields(cells))
 }
 
+// bagRow matches a line of a BagIt fetch.txt (RFC 8493): a URL, a size or "-", and a path in the payload folder.
+var bagRow = lazyregexp.New(`^(\w+://\S+)[ \t]+([0-9]+|-)[ \t]+(?:\.?/)?(data/[^\t]+)$`)
+
+// bagEscapes decodes the only characters that BagIt percent-encodes in paths.
+var bagEscapes = strings.NewReplacer("%25", "%", "%0A", "\n", "%0a", "\n", "%0D", "\r", "%0d", "\r")
+
+func (p *lineParser) addBagRow(n int, source, size, name string) error {
+	if !strings.HasPrefix(path.Clean(name), "data/") {
+		return errors.New("path must stay inside the bag's data folder")
+	}
+	return p.add(n, []field{
+		{role: roleURL, value: source, column: 1},
+		{role: roleSize, value: size, column: 2},
+		{role: roleDest, value: bagEscapes.Replace(name), column: 3},
+	})
+}
+
 // checksumFields parses a line in SHA256SUMS format, whose path is relative to the base URL. It returns nil for any
-// other line.
+// other line. The path's folders are kept, unless they lead out of the destination.
 func (p *lineParser) checksumFields(text string) []field {
+	if digits, name, _ := strings.Cut(text, "\t"); LooksLikeDigest(digits) && name != "" {
+		text = digits + " " + name
+	}
 	if p.base == nil || len(p.columns) > 0 || !strings.Contains(text, " ") || strings.Contains(text, "\t") || strings.Contains(text, "://") {
 		return nil
 	}
@@ -285,12 +310,17 @@ func (p *lineParser) checksumFields(text string) []field {
 		return nil
 	}
 	name = path.Clean(name)
+	dest := ""
+	if strings.Contains(name, "/") && fs.ValidPath(name) {
+		dest = "./" + name // a colon must not make it the name of a remote
+	}
 	if !place.SchemeNamed(p.base.Scheme).HasBuckets() {
 		name = (&url.URL{Path: name}).String() // a file name may contain % and #
 	}
 	return []field{
 		{fieldName: fieldName{role: roleDigest, algorithm: algorithm}, value: digits, column: 1},
 		{fieldName: fieldName{role: roleURL}, value: name, column: 2},
+		{fieldName: fieldName{role: roleDest}, value: dest, column: 3},
 	}
 }
 
@@ -334,7 +364,7 @@ func (p *lineParser) findHeading(text []byte) (end int) {
 		case p.heading(line):
 			end = next
 		case hasAddress(trimmed):
-			if end == 0 && p.commentedHeading(previous, line) {
+			if end == 0 && (p.commentedHeading(previous, line) || p.unknownHeading(previous, line)) {
 				return start
 			}
 			return end
@@ -352,6 +382,21 @@ func (p *lineParser) commentedHeading(comment, row string) bool {
 	cells, _ := p.split(strings.TrimLeft(names, "# "), '\t')
 	if isComment && !strings.Contains(names, "://") && len(cells) > 1 && len(cells) == strings.Count(row, "\t")+1 && p.namesColumns(cells) {
 		p.columns = cells
+	}
+	return len(p.columns) > 0
+}
+
+// unknownHeading parses a header row without any known column name, as in a sample sheet. It is used only if it cannot
+// be a row with a relative URL, and the next row has the same number of cells, including a URL.
+func (p *lineParser) unknownHeading(line, row string) bool {
+	for _, separator := range separators {
+		names, _ := p.split(line, separator)
+		cells, _ := p.split(row, separator)
+		fits := len(names) > 1 && len(names) == len(cells) && slices.ContainsFunc(cells, isSource)
+		if fits && p.base == nil && !isComment(line) && !strings.Contains(line, ".") {
+			p.separator = separator
+			p.columns = names
+		}
 	}
 	return len(p.columns) > 0
 }

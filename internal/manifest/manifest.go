@@ -77,32 +77,22 @@ type Options struct {
 //
 // Errors identify the line and field but contain no values other than checksums. A checksum error is an
 // [errcode.Error].
-func Parse(saved []byte, o Options) (List, error) {
-	text, err := decode(saved, o.MaxBytes)
-	if err != nil {
-		return List{}, err
-	}
-	b := &builder{options: o, names: map[string]fieldName{}}
+func Parse(saved []byte, o Options) (List, error) { return ParsePages([][]byte{saved}, o) }
+
+// ParsePages is like [Parse] for the result of [ReadPages]. Lines and entries are numbered through all pages.
+func ParsePages(pages [][]byte, o Options) (_ List, err error) {
+	b := &builder{names: map[string]fieldName{}}
 	if o.Base != "" {
 		if b.base, err = url.Parse(o.Base); err != nil || !isSource(o.Base) {
 			return List{}, errors.New("invalid base URL")
 		}
 		b.baseHasName = b.base.Path != "" && !strings.HasSuffix(b.base.Path, "/")
 	}
-	switch {
-	case LooksLikeMetalink(text):
-		err = b.parseMetalink(text)
-	case looksLikePrefetchList(text):
-		err = b.parsePrefetchList(text)
-	case looksLikeJSON(text):
-		err = b.parseJSON(text)
-	case looksLikeHTML(text):
-		err = errors.New("list is a web page; to download the files on an index page, use get -r")
-	default:
-		err = b.parseLines(text)
-	}
-	if err != nil {
-		return List{}, err
+	for _, saved := range pages {
+		b.options = o // parsing a page may change URLColumn
+		if err := b.parsePage(saved, len(pages) == 1); err != nil {
+			return List{}, err
+		}
 	}
 	if b.hasSkipped && !b.hasChosen && o.URLColumn != "" { // it is probably the wrong column
 		return List{}, fmt.Errorf("no list entry has a URL in %.60q", o.URLColumn)
@@ -115,11 +105,37 @@ func Parse(saved []byte, o Options) (List, error) {
 	return b.List, nil
 }
 
+func (b *builder) parsePage(saved []byte, isOnlyPage bool) error {
+	text, err := decode(saved, b.options.MaxBytes)
+	if err != nil {
+		return err
+	}
+	switch p := pagingOf(text); {
+	case !isOnlyPage && (p.entries == 0 || p.isPastEnd()):
+		return nil
+	case isOnlyPage && (p.nextURL() != "" || p.hasMore(true)):
+		b.warn("list is only one page of a longer list; to read all pages, pass its URL")
+	}
+	switch {
+	case LooksLikeMetalink(text):
+		return b.parseMetalink(text)
+	case looksLikePrefetchList(text):
+		return b.parsePrefetchList(text)
+	case looksLikeJSON(text):
+		return b.parseJSON(text)
+	case looksLikeHTML(text):
+		return errors.New("list is a web page; to download the files on an index page, use get -r")
+	}
+	return b.parseLines(text)
+}
+
 // builder collects the entries and warnings of a list.
 type builder struct {
 	List
 	options Options
 	base    *url.URL
+	// lines is the number of lines or entries on earlier pages.
+	lines int
 	// names caches [parseName].
 	names map[string]fieldName
 	// unreadableSize is set if any size in the list is not a plain number of bytes, which suggests that the other sizes

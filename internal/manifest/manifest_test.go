@@ -124,6 +124,8 @@ func FuzzParse(f *testing.F) {
 	f.Add(expand(`[{"url": "http://h/a#md5=MD5HEX", "hashes": [{"alg": "SHA-256", "content": "SHA256B64"}]}]`))
 	f.Add(expand(`<metalink><file name="a"><hash type="md5">MD5HEX</hash><url>ftp://h/a</url></file></metalink>`))
 	f.Add(expand(`{"a_url": ["http://h/a", "http://h/b"], "a_md5": ["MD5HEX"], "f": [{"url": "http://h/c"}]}` + "\n{NaN}"))
+	f.Add("id,a,b\n1,http://h/a,s3://b/c\n")
+	f.Add("http://h/a - data/a%25")
 	f.Add(expand("MD5HEX *a b\nSHA256 (c) = SHA256HEX"))
 	f.Fuzz(func(t *testing.T, text string) {
 		narrowed, _ := Parse([]byte(text), Options{Base: "http://h/", URLColumn: "a_url", SkipInvalid: true})

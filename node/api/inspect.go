@@ -55,6 +55,7 @@ func (s *service) InspectSource(ctx context.Context, req *pb.InspectSourceReques
 		LastModified: chars.EscapeInvalid(found.Validator.LastModified),
 		Unchanged:    found.Unchanged,
 		Content:      found.Content,
+		NextLink:     chars.EscapeInvalid(found.NextLink),
 	}
 	for _, h := range found.Response.Headers {
 		out.Response.Headers = append(out.Response.Headers, &pb.Header{Name: h.Name, Value: h.Value})

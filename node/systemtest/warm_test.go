@@ -189,6 +189,27 @@ func TestWarmSet(t *testing.T) {
 	})
 }
 
+func TestWarmSetReadsAllPages(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		s := newShelf(t, map[string]string{"a": "one", "b": "two"})
+		other := nodetest.StartServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get("Authorization") != "" {
+				t.Error("the login was sent to another server")
+			}
+			fmt.Fprintln(w, s.URL+"/b")
+		}))
+		s.list = func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Link", "<"+other.URL+"/2>; rel=next")
+			fmt.Fprintln(w, s.URL+"/a")
+		}
+		p := newParity(t)
+		p.warm(s, func(set *pb.WarmSet) {
+			set.Download.Headers = []*pb.Header{{Name: "Authorization", Value: "Bearer sesame"}}
+		})
+		wantOutcomes(t, p.ran(), "a:NEW b:NEW")
+	})
+}
+
 func TestWarmSetKeepsTheLastGoodList(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		s := newShelf(t, map[string]string{"a": "one"})

@@ -5186,6 +5186,9 @@ components:
           type: string
         lastModified:
           type: string
+        nextLink:
+          description: The target of the response's Link header with the relation "next", which may be relative.
+          type: string
         response:
           $ref: '#/components/schemas/Response'
         size:

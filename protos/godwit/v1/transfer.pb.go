@@ -5627,8 +5627,10 @@ type InspectSourceResponse struct {
 	Etag         string `protobuf:"bytes,4,opt,name=etag,proto3" json:"etag,omitempty"`
 	LastModified string `protobuf:"bytes,5,opt,name=last_modified,json=lastModified,proto3" json:"last_modified,omitempty"`
 	// The source still has the version that the caller has.
-	Unchanged     bool   `protobuf:"varint,6,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
-	Content       []byte `protobuf:"bytes,7,opt,name=content,proto3" json:"content,omitempty"`
+	Unchanged bool   `protobuf:"varint,6,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
+	Content   []byte `protobuf:"bytes,7,opt,name=content,proto3" json:"content,omitempty"`
+	// The target of the response's Link header with the relation "next", which may be relative.
+	NextLink      string `protobuf:"bytes,8,opt,name=next_link,json=nextLink,proto3" json:"next_link,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5710,6 +5712,13 @@ func (x *InspectSourceResponse) GetContent() []byte {
 		return x.Content
 	}
 	return nil
+}
+
+func (x *InspectSourceResponse) GetNextLink() string {
+	if x != nil {
+		return x.NextLink
+	}
+	return ""
 }
 
 type FindResultRequest struct {
@@ -6531,7 +6540,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x12#\n" +
 	"\rlast_modified\x18\x03 \x01(\tR\flastModified\x12\x1d\n" +
 	"\n" +
-	"read_bytes\x18\x04 \x01(\x03R\treadBytes\"\xf8\x01\n" +
+	"read_bytes\x18\x04 \x01(\x03R\treadBytes\"\x95\x02\n" +
 	"\x15InspectSourceResponse\x12/\n" +
 	"\bresponse\x18\x01 \x01(\v2\x13.godwit.v1.ResponseR\bresponse\x12\x1b\n" +
 	"\tfile_name\x18\x02 \x01(\tR\bfileName\x12\x17\n" +
@@ -6539,7 +6548,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x04etag\x18\x04 \x01(\tR\x04etag\x12#\n" +
 	"\rlast_modified\x18\x05 \x01(\tR\flastModified\x12\x1c\n" +
 	"\tunchanged\x18\x06 \x01(\bR\tunchanged\x12\x18\n" +
-	"\acontent\x18\a \x01(\fR\acontentB\a\n" +
+	"\acontent\x18\a \x01(\fR\acontent\x12\x1b\n" +
+	"\tnext_link\x18\b \x01(\tR\bnextLinkB\a\n" +
 	"\x05_size\"\x9f\x01\n" +
 	"\x11FindResultRequest\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12\x14\n" +

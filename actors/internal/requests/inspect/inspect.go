@@ -27,6 +27,8 @@ type Inspected struct {
 	// Unchanged reports whether the content matches the caller's validator.
 	Unchanged bool
 	Content   []byte
+	// NextLink is as in [backend.Response].
+	NextLink string
 }
 
 // Inspect describes the source of a download. known is the validator of the caller's copy, and read
@@ -62,6 +64,7 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 		Size:      answer.Size,
 		Name:      content.AnswerName(answer.Redacted, spec.Source.URL()),
 		Unchanged: isKnown(known, answer),
+		NextLink:  answer.NextLink,
 	}
 	if webpage.JudgeName(spec.Source, answer.Redacted) != webpage.Accept {
 		found.Name = ""

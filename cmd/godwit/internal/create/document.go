@@ -27,16 +27,17 @@ type documentReader struct {
 }
 
 // read reads a small file specified by a flag. A remote file is fetched using the template's options.
-func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at string, template *pb.Transfer) ([]byte, error) {
+func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at string, template *pb.Transfer) (page manifest.Page, _ error) {
 	from, err := d.places.Locate(at)
 	if err == nil {
 		err = d.places.ApplyFlags(from, nil)
 	}
 	if err != nil {
-		return nil, err
+		return page, err
 	}
 	if !isSource(from.GetUrl()) {
-		return d.readFile(flag, at)
+		page.Text, err = d.readFile(flag, at)
+		return page, err
 	}
 	original := template.GetSource().GetUrl()
 	template = proto.CloneOf(template)
@@ -58,12 +59,13 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 	}
 	found, err := submit.InspectWithRetries(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: maxDocument}, d.retriesUnavailable(), warn)
 	if err != nil {
-		return nil, err
+		return page, err
 	}
 	if content := found.GetContent(); len(content) < maxDocument {
-		return d.readAll(flag, bytes.NewReader(content), int64(len(content)))
+		text, err := d.readAll(flag, bytes.NewReader(content), int64(len(content)))
+		return manifest.Page{Text: text, URL: found.GetResponse().GetActualUrl(), NextLink: found.GetNextLink()}, err
 	}
-	return nil, cli.Usagef("%s is too large (%s or more); download it first and pass the local file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
+	return page, cli.Usagef("%s is too large (%s or more); download it first and pass the local file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 }
 
 // readFile reads a local file or standard input.

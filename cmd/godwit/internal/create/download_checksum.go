@@ -47,7 +47,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 		return err
 	}
 	parse := func(saved []byte) (manifest.ChecksumFile, error) { return manifest.ParseChecksumFile(saved, nil) }
-	file, err := unlessStopped(ctx, parse, saved)
+	file, err := unlessStopped(ctx, parse, saved.Text)
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), cli.Unreadable("--checksum-file", err))
 	}

@@ -34,7 +34,7 @@ func (b *syncBuilder) checksums(ctx context.Context, s *session.Session, source 
 	if err != nil {
 		return nil, err
 	}
-	file, err := manifest.ParseChecksumFile(saved, checkListLength)
+	file, err := manifest.ParseChecksumFile(saved.Text, checkListLength)
 	if errcode.Has(err, errcode.TooLarge) {
 		return nil, err
 	}

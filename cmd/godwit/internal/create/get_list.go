@@ -57,7 +57,7 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.listRequests(saved, func(e *manifest.Entry, inMetalink bool) error {
+	return r.listRequests([][]byte{saved}, func(e *manifest.Entry, inMetalink bool) error {
 		if inMetalink { // Metalink destinations are never remotes
 			return nil
 		}
@@ -97,11 +97,13 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	if err != nil {
 		return nil, err
 	}
-	saved, err := r.documents.read(ctx, s, "--input-file", r.input, template)
+	pages, err := manifest.ReadPages(r.input, cli.MaxList, func(url string) (manifest.Page, error) {
+		return r.documents.read(ctx, s, "--input-file", url, template)
+	})
 	if err != nil {
 		return nil, cli.WithLocation(err, "--input-file")
 	}
-	all, err := r.listRequests(saved, func(e *manifest.Entry, _ bool) error {
+	all, err := r.listRequests(pages, func(e *manifest.Entry, _ bool) error {
 		// Entries must be server URLs, so that a downloaded list cannot read local files. As an exception, a list
 		// fetched from a named remote may refer to files on that remote.
 		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).OverNetwork() && (!short || name != input.remote) {
@@ -120,7 +122,7 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 }
 
 // parseList parses a list and prints its warnings. take may be nil; see [manifest.Options.Take].
-func (r *listReader) parseList(saved []byte, base string, take func(manifest.List)) (manifest.List, error) {
+func (r *listReader) parseList(pages [][]byte, base string, take func(manifest.List)) (manifest.List, error) {
 	options := manifest.Options{
 		Base:        base,
 		MaxBytes:    cli.MaxList,
@@ -130,7 +132,7 @@ func (r *listReader) parseList(saved []byte, base string, take func(manifest.Lis
 		IsFolder:    isLocalFolder,
 		Take:        take,
 	}
-	list, err := manifest.Parse(saved, options)
+	list, err := manifest.ParsePages(pages, options)
 	if err != nil {
 		return list, listError(err)
 	}
@@ -160,7 +162,7 @@ func (r *listReader) plainName(name string) string {
 }
 
 // listRequests builds the downloads for the input file.
-func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, error) {
+func (r *listReader) listRequests(pages [][]byte, check entryCheck) ([]*file, error) {
 	var all []*file
 	var failed error
 	take := func(part manifest.List) {
@@ -182,8 +184,8 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 		all = append(all, files...)
 		tuneCollector(len(all))
 	}
-	tuneCollector(bytes.Count(saved, []byte("\n"))) // an underestimate for single-line JSON; take corrects it
-	rest, err := r.parseList(saved, r.base, take)
+	tuneCollector(bytes.Count(pages[0], []byte("\n"))) // an underestimate for pages and single-line JSON; take corrects it
+	rest, err := r.parseList(pages, r.base, take)
 	if err != nil {
 		return nil, err
 	}

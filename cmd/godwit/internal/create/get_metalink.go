@@ -73,10 +73,10 @@ func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *
 	}
 	t := f.request.Message()
 	saved, err := r.documents.read(ctx, s, "URL", r.places.Short(t.GetSource()), t)
-	if err != nil || !manifest.LooksLikeMetalink(saved) {
+	if err != nil || !manifest.LooksLikeMetalink(saved.Text) {
 		return []*file{f}, err
 	}
-	files, err := r.metalinkFiles(saved, f.read().entry)
+	files, err := r.metalinkFiles(saved.Text, f.read().entry)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *
 // metalinkFiles parses a Metalink and returns its files. They inherit the options of outer, the command-line argument
 // or list entry that referred to the Metalink.
 func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.Entry, error) {
-	list, err := r.parseList(saved, "", nil)
+	list, err := r.parseList([][]byte{saved}, "", nil)
 	if err != nil {
 		return nil, err
 	}
