@@ -3,6 +3,7 @@
 package systemtest
 
 import (
+	"compress/gzip"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -300,21 +301,20 @@ func TestRefusedGroupStartsNothing(t *testing.T) {
 
 func TestWarningOfAMemberConcernsOnlyThatMember(t *testing.T) {
 	w := newWorld(t)
-	mux := http.NewServeMux() // it redirects /pub to /pub/
-	mux.HandleFunc("/pub/", func(rw http.ResponseWriter, _ *http.Request) {
-		rw.Write([]byte("<html><head><title>Index of /pub/</title></head><body><a href=a.csv>a.csv</a></body></html>"))
-	})
-	index := httptest.NewServer(mux)
-	defer index.Close()
+	packed := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) {
+		rw.Header().Set("Content-Encoding", "gzip")
+		gzip.NewWriter(rw).Close()
+	}))
+	defer packed.Close()
 	m := must(godwit.Open(w.ctx, w.dir+"/state", nil))
 	defer m.Close()
-	page := w.get("/file", "pub")
-	page.URL = index.URL + "/pub"
-	members := must(m.StartGroup(w.ctx, godwit.Group{ID: "g"}, page, w.get("/file", "b")))
-	if got := must(m.Client().WaitCompletionGroup(w.ctx, "g", nil)).GetAttention(); got.GetCode() != "source.maybe_page" {
+	unclear := w.get("/file", "pub") // neither name says whether the file should stay compressed
+	unclear.URL = packed.URL + "/packed"
+	members := must(m.StartGroup(w.ctx, godwit.Group{ID: "g"}, unclear, w.get("/file", "b")))
+	if got := must(m.Client().WaitCompletionGroup(w.ctx, "g", nil)).GetAttention(); got.GetCode() != "source.encoded" {
 		t.Errorf("the group has the attention %v", got)
 	}
-	for i, want := range []string{"source.maybe_page", ""} {
+	for i, want := range []string{"source.encoded", ""} {
 		if got := must(members[i].Wait(w.ctx)).Attention; client.CodeOf(got) != want {
 			t.Errorf("member %d has the attention %v, want %q", i, got, want)
 		}

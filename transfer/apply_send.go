@@ -9,7 +9,6 @@ import (
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/webpage"
 )
 
 // An upload tracks its progress in State.Session, as a download does in State.Gen. Before resending anything, it asks
@@ -246,12 +245,6 @@ func (m *machine) onAnswered(ev Answered) {
 	if !m.running() {
 		return
 	}
-	warning, refusal := webpage.JudgeUpload(m.SendURL(), m.WritesFile(), m.Spec.RetryPolicy().Interceptable, &ev.Response, ev.Body)
-	if refusal != nil { // Unknown keeps a long-retry job from repeating a POST
-		m.onSendFailed(SendFailed{Err: refusal, Unknown: true, Response: ev.Response, Body: ev.Body, BodySize: ev.BodySize})
-		return
-	}
-	m.Gen.Warning = cmp.Or(m.Gen.Warning, warning)
 	m.recordAttempt(ev.Response.StatusCode, nil)
 	m.Response = ev.Response
 	m.Answer = ev.Body

@@ -1,7 +1,6 @@
 package transferactor
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -37,12 +36,12 @@ func (t *transferActor) pageCheck(url string) *pageCheck {
 	return p
 }
 
-// judge checks whether resp is an HTML page sent in place of the requested file. It returns opened, with any error or
-// warning added, or a failure event if the check could not be performed. It does not consume resp.Body.
+// judge checks whether resp is an HTML page sent in place of the requested file. It returns opened, with any error
+// added, or a failure event if the check could not be performed. It does not consume resp.Body.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
 	if p.spec.NameLater { // take the name from this response, since some URLs work only once
 		name := content.AnswerName(resp.Redacted, p.spec.Source.URL())
-		if name == "" || webpage.JudgeName(p.spec.Source, resp.Redacted) != webpage.Accept {
+		if name == "" || webpage.Diverted(p.spec.Source, resp.Redacted) {
 			name = p.spec.Source.NameInFolder()
 		}
 		p.spec.Destination.Place = p.spec.Destination.WithName(name)
@@ -64,7 +63,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		check.Listing = webpage.Listed
 	}
 	p.run.AwaitSource(1)
-	warning, refusal, err := check.Judge(ctx, resp)
+	refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
 	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // never name the file after a portal page
 		if e := p.cfg.Name(ctx, p.spec, p.submitted); e != nil {
@@ -78,7 +77,6 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
 	opened.PageErr = refusal
-	opened.Warning = cmp.Or(opened.Warning, warning)
 	return opened
 }
 

@@ -86,10 +86,24 @@ func (t *transferActor) unsent() bool {
 func (t *transferActor) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
 	t.useLinks()
 	server, e := t.cfg.Stores.UploadsOf(&t.state.Spec, t.state.SendURL())
-	if e != nil {
-		work = func(*send.Sender, context.Context) transfer.Event { return transfer.SendFailed{Err: e} }
+	spec := &t.state.Spec
+	check := send.PageCheck{
+		At:            backend.LocationOf(spec, spec.Destination),
+		WritesFile:    t.state.WritesFile() && len(spec.Outgoing.Form.Parts) == 0,
+		Interceptable: spec.RetryPolicy().Interceptable,
 	}
-	t.withSender(ctx, server, work)
+	check.At.Place = place.Of(t.state.SendURL())
+	check.Server, _ = server.(backend.Opener) // every backend is one
+	t.withSender(ctx, server, func(s *send.Sender, c context.Context) transfer.Event {
+		if e != nil {
+			return transfer.SendFailed{Err: e}
+		}
+		ev := work(s, c)
+		if answered, ok := ev.(transfer.Answered); ok {
+			return s.Confirm(c, check, answered)
+		}
+		return ev
+	})
 }
 
 // withSender calls work in a goroutine with a new Sender. server may be nil if work sends nothing. If the run is

@@ -86,7 +86,7 @@ var limits = map[string]string{
 	"concurrent copies from shared downloads, per node":               "actors/internal/requests/watch.maxBuffers",
 	"cookie size":                                                     "internal/network/cookies.maxCookie",
 	"size of `~/.netrc`":                                              "cmd/godwit/internal/cli.maxFile",
-	"stored upload response":                                          "storage/backend/web/httpupload.MaxAnswer",
+	"stored upload response":                                          "storage/backend/upload.MaxAnswer",
 	"stored output per task attempt":                                  "transfer/task.maxOutput",
 	"files in a sync's history":                                       "syncs.MaxPastEntries",
 	"size of the run summaries in a sync's history":                   "syncs.maxPastBytes",

@@ -185,6 +185,7 @@ func TestPortalOnlyDelays(t *testing.T) {
 				n.start(begun)
 				time.Sleep(time.Minute)
 				n.start(n.download("new.iso", server.url+"/new.iso"))
+				n.start(n.download("new.swu", server.url+"/new.swu"))
 				checked := n.download("checked.iso", server.url+"/checked.iso")
 				checked.Checksums = &pb.Checksums{Sha256: fmt.Sprintf("%x", sha256.Sum256(server.content))}
 				n.start(checked)
@@ -194,7 +195,7 @@ func TestPortalOnlyDelays(t *testing.T) {
 				}
 				server.instead.Store(nil)
 				time.Sleep(time.Minute)
-				for _, id := range []string{"begun.iso", "new.iso", "checked.iso"} {
+				for _, id := range []string{"begun.iso", "new.iso", "new.swu", "checked.iso"} {
 					m := n.expect(id, pb.Transfer_COMPLETED, false)
 					if got, _ := os.ReadFile(filepath.Join(n.root, id)); !bytes.Equal(got, server.content) || m.GetProgress().GetRestarts() > 0 {
 						t.Errorf("%s has %d bytes: %v", id, len(got), m)
@@ -205,8 +206,8 @@ func TestPortalOnlyDelays(t *testing.T) {
 	}
 }
 
-// The resolver of a DOI looks like a portal, so neither a long-retry job nor a repeated request may fail for that guess.
-func TestGuessedPortalOnlyNeedsAttention(t *testing.T) {
+// The resolver of a DOI looks like a portal, but neither a long-retry job nor a repeated request may wait for it.
+func TestDOIIsNoPortal(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		server := startUnsteadyServer(t, 0, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("ETag", `"1"`)
@@ -216,9 +217,7 @@ func TestGuessedPortalOnlyNeedsAttention(t *testing.T) {
 		for range 2 {
 			n.start(n.download("paper", server.url+"/10.1000/bmj.n71"))
 			time.Sleep(time.Minute)
-			if m := n.expect("paper", pb.Transfer_COMPLETED, true); m.GetAttention().GetCode() != "source.maybe_page" {
-				t.Errorf("the transfer is %v", m)
-			}
+			n.expect("paper", pb.Transfer_COMPLETED, false)
 		}
 	})
 }
@@ -236,7 +235,8 @@ func TestPortalDoesNotSwallowAnUpload(t *testing.T) {
 		"redirect":   {portalRedirect, http.MethodPut, pb.Transfer_QUEUED},
 		"login page": {loginPage, http.MethodPut, pb.Transfer_QUEUED},
 		"see login":  {seeLogin, http.MethodPut, pb.Transfer_QUEUED},
-		"other page": {portalPage, http.MethodPut, pb.Transfer_COMPLETED},
+		"other page": {portalPage, http.MethodPut, pb.Transfer_QUEUED},
+		"post page":  {portalPage, http.MethodPost, pb.Transfer_FAILED},
 		"post":       {seeLogin, http.MethodPost, pb.Transfer_FAILED},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -25,40 +25,36 @@ type PageCheck struct {
 	Previous func(context.Context) (webpage.Previous, error)
 }
 
-// Judge returns a refusal if the response is a web page or error message rather than the requested file, and a warning
-// if it might be. It returns an error only if reading the body or calling c.Previous fails. It does not consume the
-// body.
-func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, refusal *errcode.Error, _ error) {
+// Judge returns a refusal if the response is a web page or error message rather than the requested file. It returns an
+// error only if reading the body or calling c.Previous fails. It does not consume the body.
+func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (refusal *errcode.Error, _ error) {
 	encoding := resp.Validator.Encoding
 	readable := encoding == "" || encoding == "gzip"
 	if !readable || resp.Offset != 0 || resp.Stored || !webpage.Applies(c.Spec, resp.ContentType) {
-		return nil, nil, nil
+		return nil, nil
 	}
-	head, err := peek(resp, webpage.NeedsWholeHead(c.Spec.Source.URL(), resp.Redacted))
+	head, err := peek(resp, webpage.NeedsWholeHead(resp.Redacted))
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Encoded: encoding != "", Redacted: resp.Redacted}
 	result, finding := webpage.Judge(c.Spec, response, nil)
 	if result == webpage.NeedsPrevious {
 		previous, err := c.Previous(ctx)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		if encoding != "" { // the previous response was stored as it was sent
 			previous.Head = webpage.Inflate(previous.Head)
 		}
 		result, finding = webpage.Judge(c.Spec, response, &previous)
 	}
-	if result == webpage.Warn {
-		return finding, nil, nil
-	}
 	if result == webpage.Refuse && c.Spec.HasChecksum() {
 		if matches, err := mayMatch(resp, c.Spec.Checksums()[0]); matches || err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	return nil, finding, nil
+	return finding, nil
 }
 
 // mayMatch reports whether an HTML response may be the requested file rather than a captive portal page, because it

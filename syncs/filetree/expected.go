@@ -60,7 +60,7 @@ func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error
 		Previous: e.previous,
 	}
 	check.Spec.Declare(e.Spec.Checksums[e.Path])
-	_, refusal, err := check.Judge(ctx, resp) // a listed file never causes a warning
+	refusal, err := check.Judge(ctx, resp)
 	if refusal != nil {
 		return refusal
 	}

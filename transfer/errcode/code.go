@@ -168,7 +168,6 @@ const (
 	ProbeLeft      Code = "source.probe_left"
 	OtherCopy      Code = "source.other_copy"
 	WebPage        Code = "source.web_page"
-	MaybePage      Code = "source.maybe_page"
 	Encoded        Code = "source.encoded"
 	WrongSize      Code = "source.wrong_size"
 	Mismatch       Code = "checksum.mismatch"

@@ -162,7 +162,6 @@ var codeTable = [...]Info{
 	{OtherCopy, Transient, "PRECONDITION_FAILED", exitFailed, 502, "Provide a checksum to resume despite differing ETags."},
 	{Encoded, Permanent, "UNKNOWN", exitFailed, 502, "Save the file with its compression extension (.gz, .br, .zst or .zz) and decompress it."},
 	{WebPage, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "Open the URL in a browser, then renew the link, login or cookies."},
-	{MaybePage, Permanent, "UNKNOWN", exitFailed, 502, "Warning only. If you wanted the page, save it as .html."},
 	{WrongSize, Restart, "UNKNOWN", exitFailed, 502, "Retry with a checksum to verify the file."},
 	{Mismatch, Permanent, "UNKNOWN", exitMismatch, 502, "Check that the checksum is for this version of the file."},
 	{SizeExceeded, Permanent, "UNKNOWN", exitFailed, 502, "Check the expected size, or raise the maximum size."},

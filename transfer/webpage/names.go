@@ -3,6 +3,7 @@ package webpage
 import (
 	"path"
 	"strings"
+	"unicode"
 
 	"godwit/internal/lazyregexp"
 )
@@ -22,11 +23,14 @@ const (
 	kindBinary
 )
 
-// Extensions by kind. Other extensions are ignored, because the last segment of a page's URL may contain a dot, as in
-// /users/j.doe and /abs/2301.07041. For the same reason, do not add extensions that also occur at the end of names or
-// domains, such as js or br.
+// Extensions by kind. A page is unexpected under any extension but those of pages; see [lacksPageExtension]. The lists of
+// file formats add the cases that need more certainty: a short message, and HTML that is not labeled as such. Do not add
+// extensions to them that also occur at the end of names or domains, such as js or br.
 const (
 	htmlExtensions = " html htm xhtml xht shtml "
+	// pageExtensions are the endings of server-side programs, domains and versions, which may or may not be pages.
+	pageExtensions = " php php3 php4 php5 phtml asp aspx ashx axd jsp jspa jspx jsf cgi fcgi pl do action cfm mvc page en" +
+		" com org net edu gov info io ai dev app uk de fr x final release "
 	textExtensions = " txt text log md rst xml sh bash ps1 bat py conf cfg ini out doc xls "
 	// One category per line: packages and disks, tables, models, scientific data (two lines), and documents.
 	dataExtensions = " z cpio pkg vmdk bin dat data dump bak sig asc gpg pem crt der p12 torrent" +
@@ -54,6 +58,20 @@ const (
 // not enough, because many DOIs end in one.
 var archivePart = lazyregexp.New(`\.((7z|zip|rar|tar|t?gz|bz2|xz|zst|iso|img|gguf)[._-](part[._-]?)?([0-9]+|[a-z]{2})|[rz][0-9]{2})$`)
 
+var (
+	// anyExtension matches a name with an extension, but not a number such as 2301.07041v2.
+	anyExtension = lazyregexp.New(`(?i)\.[0-9]?[a-z][a-z0-9_]{0,15}$`)
+	// pageName matches versions such as 1.0.rc1, and variants of pages such as index.html.es.
+	pageName = lazyregexp.New(`(?i)\.(v|rc|alpha|beta|dev|post)[0-9]+$|\.html?\.`)
+	// pagePath matches the URLs of DOIs, wiki articles and user profiles.
+	pagePath = lazyregexp.New(`(?i)(://[^/]+(/doi(/abs|/full)?)?/10\.[0-9]{4,9}/|/(wiki|u|users?|people|profiles?|authors?)/|/[@~])[^/]+$`)
+)
+
+// lacksPageExtension reports whether a name has an extension, and pages are not known to have it.
+func lacksPageExtension(name string) bool {
+	return anyExtension().MatchString(name) && !hasExtension(name, htmlExtensions+pageExtensions) && !pageName().MatchString(name)
+}
+
 func nameKind(name string) kind {
 	switch {
 	case hasExtension(name, htmlExtensions), strings.HasSuffix(name, ".html.gz"), strings.HasSuffix(name, ".html.bak"):
@@ -71,9 +89,12 @@ func nameKind(name string) kind {
 // HasFileExtension reports whether a name ends in the extension of a known file format.
 func HasFileExtension(name string) bool { return nameKind(name) != kindUnknown }
 
-// holdsAnyOutput reports whether name has a generic extension, such as .txt, that users give to arbitrary command
-// output.
-func holdsAnyOutput(name string) bool { return hasExtension(name, " txt text log out bak ") }
+// holdsAnyOutput reports whether users give name to arbitrary command output, because it has a generic extension such as
+// .txt, or a random one from mktemp.
+func holdsAnyOutput(name string) bool {
+	isRandom := strings.HasPrefix(name, "tmp.") || strings.ContainsFunc(path.Ext(name), unicode.IsUpper)
+	return hasExtension(name, " txt text log out bak tmp temp new old part ") || (isRandom && nameKind(name) == kindUnknown)
+}
 
 // hasExtension reports whether name's extension is in extensions, a list in which each entry is surrounded by spaces.
 func hasExtension(name, extensions string) bool {

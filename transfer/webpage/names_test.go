@@ -27,7 +27,7 @@ func TestNameKind(t *testing.T) {
 
 func TestExtensionHasOneKind(t *testing.T) {
 	seen := map[string]bool{}
-	for extension := range strings.FieldsSeq(htmlExtensions + textExtensions + dataExtensions + binaryExtensions) {
+	for extension := range strings.FieldsSeq(htmlExtensions + pageExtensions + textExtensions + dataExtensions + binaryExtensions) {
 		if seen[extension] {
 			t.Errorf("%s is listed twice", extension)
 		}

@@ -4,15 +4,14 @@
 //
 //  1. The response is accepted if a checksum, expected size or listing confirms it, or the user requested a page.
 //  2. A page is rejected if the request (extension, URL form or Accept header), the listing or the previous copy
-//     indicates another file type. A short error message is rejected if a binary or tabular format is expected.
+//     indicates another file type. Any extension does so, unless pages are known to have it. A short error message is
+//     rejected if a binary or tabular format is expected.
 //  3. The request alone does not reject a static file (one with a date or strong ETag), unless the server labels it as
 //     HTML. Generic output names such as page.txt are not evidence either.
-//  4. After a redirect to a login URL, a page is rejected only if it has a password field or is private or uncacheable.
-//  5. The remaining cases are heuristic: a login URL alone, a redirect that drops an unknown extension, and an index page
-//     that the user did not name. The page is saved and the download needs attention.
+//  4. A page is rejected after a redirect to a login URL.
+//  5. A folder index is rejected in place of a file from a listing, and for a move, which would remove the folder.
 //
-// A heuristic match is an error for a file from a listing, which is known to exist, and for a move, which would remove
-// the source. See [JudgeUpload] for upload responses.
+// See [JudgeUpload] for upload responses.
 package webpage
 
 import (
@@ -91,7 +90,7 @@ type Previous struct {
 	Content
 }
 
-// Result is the result of [Judge].
+// Result is the result of [Judge] and [JudgeUpload].
 type Result int
 
 // Result values.
@@ -101,10 +100,12 @@ const (
 	Accept Result = iota
 	// Refuse indicates that the response is an unexpected web page or an error message.
 	Refuse
-	// Warn indicates that the response is a web page and that heuristics suggest the user wanted something else.
-	Warn
 	// NeedsPrevious indicates that the caller must supply the previous version.
 	NeedsPrevious
+	// NeedsReadBack indicates that an upload is complete only if the server has the file, or serves no files.
+	NeedsReadBack
+	// NeedsProbe indicates that an upload is complete unless [IsPortal] reports true.
+	NeedsProbe
 )
 
 // Applies reports whether a download response with this content type could be an unexpected web page, in which case
@@ -118,8 +119,8 @@ func Applies(spec *request.Spec, contentType string) bool {
 	return mayMislead && declaredKind(spec) != kindHTML && nameKind(spec.Destination.URL()) != kindHTML
 }
 
-// Judge decides what to do with the response to a download. previous is nil if it has not been looked up. For Refuse
-// and Warn, the error gives the cause and a hint. A matching declared checksum overrides Refuse, but only the caller
+// Judge decides what to do with the response to a download. previous is nil if it has not been looked up. For
+// Refuse, the error gives the cause and a hint. A matching declared checksum overrides Refuse, but only the caller
 // can check that, since it requires the whole response.
 func Judge(spec *request.Spec, response Content, previous *Previous) (Result, *errcode.Error) {
 	hasDeclaredSize := spec.Size > 0 && spec.Size == response.Size
@@ -139,14 +140,7 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Result, *e
 	if reason != "" {
 		return Refuse, refusal(reason)
 	}
-	reason, advice := guess(spec, &response)
-	switch {
-	case reason == "":
-		return Accept, nil
-	case response.Listing != Unlisted, spec.RemoveSource, spec.HasChecksum():
-		return Refuse, refusal(reason)
-	}
-	return Warn, errcode.Errorf(errcode.MaybePage, "downloaded a web page: %s; %s", reason, advice)
+	return Accept, nil
 }
 
 func refusal(reason string) *errcode.Error {
@@ -155,22 +149,13 @@ func refusal(reason string) *errcode.Error {
 		"or send the header 'Accept: text/html'", reason)
 }
 
-// JudgeName decides, based on a response's headers, whether a download may take its file name from a redirect. This
-// check is needed because [Judge] would accept any page saved under a name such as login.html. If the result is Warn,
-// the download keeps the name from its original URL.
-func JudgeName(source place.End, shown content.Response) Result {
+// Diverted reports, based on a response's headers, whether a redirect led to an unwanted page, whose name a download must
+// not take. This check is needed because [Judge] would accept any page saved under a name such as login.html.
+func Diverted(source place.End, shown content.Response) bool {
 	spec := &request.Spec{Source: source}
 	response := Content{Type: shown.ContentType(), Redacted: shown}
 	offersPage := shown.Page() && content.AnswerName(shown, source.URL()) != "" && !asksForFile(shown.ActualURL)
-	switch {
-	case !offersPage || !Applies(spec, response.Type):
-		return Accept
-	case objection(spec, &response) != "":
-		return Refuse
-	case response.isShownAsPage() && leadsToLogin(source.URL(), shown.ActualURL):
-		return Warn
-	}
-	return Accept
+	return offersPage && Applies(spec, response.Type) && objection(spec, &response) != ""
 }
 
 // objection returns the reason why a web page is probably not what the user asked for, such as a file name that implies
@@ -189,7 +174,9 @@ func objection(spec *request.Spec, response *Content) string {
 		names = append(names, name)
 	}
 	for _, name := range names {
-		if k := nameKind(name); k >= kindData || (k == kindText && shownAsPage && !asksForPage(source)) {
+		k := nameKind(name)
+		mayHoldHTML := k == kindText || (lacksPageExtension(name) && !isPageWithDot(source, response))
+		if k >= kindData || (mayHoldHTML && shownAsPage && !asksForPage(source)) {
 			return fmt.Sprintf("the name %q does not look like a web page", name)
 		}
 	}
@@ -200,10 +187,21 @@ func objection(spec *request.Spec, response *Content) string {
 		return ""
 	case asksForFile(source):
 		return "the URL looks like a file download"
-	case leadsToLogin(source, response.Redacted.ActualURL) && (loginForm().Match(response.Head) || isPersonal(&response.Redacted)):
+	case leadsToLogin(source, response.Redacted.ActualURL):
 		return "the request was redirected to login page " + response.Redacted.ActualURL
+	case (response.Listing != Unlisted || spec.RemoveSource) && isFolderIndex(response):
+		return "it is a folder index"
 	}
 	return ""
+}
+
+// isPageWithDot reports whether the end of a page's URL only looks like an extension. That is so for DOIs and names of
+// users and articles, for a folder, to which the server adds a slash, and for a static page that a listing contains.
+func isPageWithDot(source string, response *Content) bool {
+	name := place.FileName(source)
+	final := response.Redacted.ActualURL
+	isListed := response.Listing == Listed && isStored(&response.Redacted) && place.FileName(final) == name
+	return isListed || strings.Contains(final, "/"+name+"/") || pagePath().MatchString(place.RedactURL(source))
 }
 
 // isShownAsPage reports whether a browser would render the response. A page served as an attachment is meant as a file,

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -74,6 +75,41 @@ func TestJudge(t *testing.T) {
 		if got != c.want || (err == nil) != (got == Accept) || (err != nil && (err.Code != errcode.WebPage || !strings.Contains(err.Message, "HTML"))) {
 			t.Errorf("%s: verdict %d, %v; want %d", c.name, got, err, c.want)
 		}
+	}
+}
+
+func TestPageOfAListingOrMove(t *testing.T) {
+	const index = "<html><title>Index of /pub/</title></html>"
+	dated := []place.Header{{Name: "Last-Modified", Value: "Mon, 01 Jan 2024 00:00:00 GMT"}}
+	for name, c := range map[string]struct {
+		source, final, body string
+		headers             []place.Header
+		listing             Listing
+		move                bool
+		want                Result
+	}{
+		"index":               {source: "pub", final: "pub/", body: index},
+		"moved index":         {source: "pub", final: "pub/", body: index, move: true, want: Refuse},
+		"listed index":        {source: "pub", final: "pub/", body: index, listing: Listed, want: Refuse},
+		"listed template":     {source: "a.tmpl", final: "a.tmpl", headers: dated, listing: Listed},
+		"generated page":      {source: "a.tmpl", final: "a.tmpl", listing: Listed, want: Refuse},
+		"listed and diverted": {source: "a.tmpl", final: "welcome", headers: dated, listing: Listed, want: Refuse},
+		"listing that fits":   {source: "a.tmpl", final: "welcome", listing: ListedAlike},
+	} {
+		spec := &request.Spec{Source: place.EndAt("http://h/" + c.source), Destination: place.EndAt("file:///" + c.source), RemoveSource: c.move}
+		shown := content.Response{ActualURL: "http://h/" + c.final, Headers: c.headers}
+		response := Content{Type: "text/html", Head: []byte(cmp.Or(c.body, page)), Listing: c.listing, Redacted: shown}
+		if got, err := Judge(spec, response, &Previous{}); got != c.want {
+			t.Errorf("%s: result %d, %v; want %d", name, got, err, c.want)
+		}
+	}
+}
+
+func TestRefusalNamesAPortal(t *testing.T) {
+	spec := &request.Spec{Source: place.EndAt("http://h/a.iso"), Destination: place.EndAt("file:///a.iso")}
+	_, err := Judge(spec, Content{Type: "text/html", Head: []byte(page)}, &Previous{})
+	if err == nil || !strings.Contains(err.Message, "portal") {
+		t.Errorf("the refusal is %v", err)
 	}
 }
 

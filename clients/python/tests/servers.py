@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import getpass
+import gzip
 import hashlib
 import http.client
 import itertools
@@ -226,6 +227,12 @@ class WebHandler(Handler):
             self.server.release.wait()
         if self.path == "/pub/":
             self.respond(200, b"<html><head><title>Index of /pub/</title></head></html>", "text/html")
+            return
+        if self.path == "/packed":
+            self.send_response(200)
+            self.send_header("Content-Encoding", "gzip")
+            self.end_headers()
+            self.wfile.write(gzip.compress(b"text"))
             return
         length = 1000 if self.path == "/cut" else None
         self.respond(self.server.statuses.get(self.path, 200), self.path.encode(), length=length)

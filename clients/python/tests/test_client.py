@@ -495,12 +495,12 @@ class Cases:
 
     def test_group_logs_the_warning_of_a_member(self):
         self.client.create_group("pages")
-        self.client.download(self.web.url + "/pub/", self.url + "/", completion_group="pages")
+        self.client.download(self.web.url + "/packed", self.url + "/unclear", completion_group="pages")
         self.client.enable_group("pages")
         with self.assertLogs("godwit", "WARNING") as logged:
             group = self.client.wait_group("pages", timeout=TIMEOUT)
-        self.assertEqual(group["attention"]["code"], "source.maybe_page")
-        self.assertIn(": downloaded a web page", logged.output[0])
+        self.assertEqual(group["attention"]["code"], "source.encoded")
+        self.assertIn(": file is compressed", logged.output[0])
 
     def test_transfer_joins_a_replaced_group_in_any_phase(self):
         for _ in range(2):

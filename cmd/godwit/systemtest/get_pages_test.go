@@ -21,8 +21,8 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// The rule for web pages has a table for each of its results: TestHarmlessDownloads, TestGuessOnlyNeedsAttention
-// and TestPageInPlaceOfTheFileFails. A change of the rule needs neighbors in all three.
+// The rule for web pages has a table for each of its results: TestHarmlessDownloads and TestPageInPlaceOfTheFileFails.
+// A change of the rule needs neighbors in both. TestOrdinaryPages shows which wanted pages the rule refuses.
 
 const (
 	plainPage = "<!DOCTYPE html><html><title>Tides</title><p>Low water is at six.</html>"
@@ -131,10 +131,6 @@ func eachPageCase(t *testing.T, cases []pageCase, test func(s *pageSite, asList 
 }
 
 func TestHarmlessDownloads(t *testing.T) {
-	var packed bytes.Buffer
-	z := gzip.NewWriter(&packed)
-	_, _ = io.WriteString(z, articlePage)
-	_ = z.Close()
 	eachPageCase(t, []pageCase{
 		{path: "/"},
 		{path: "/", name: "home.txt"},
@@ -142,6 +138,10 @@ func TestHarmlessDownloads(t *testing.T) {
 		{path: "/index.html"},
 		{path: "/index.html", name: "copy.txt"},
 		{path: "/about"},
+		{path: "/about", name: "tmp.kq3zpw81xa"},
+		{path: "/about", name: "page.Xa8fK2"},
+		{path: "/pub/", body: folderPage},
+		{path: "/pub", target: "/pub/", body: folderPage},
 		{path: "/login"},
 		{path: "/item.php?id=7"},
 		{path: "/wiki/File:Godwit.jpg", name: "godwit.html"},
@@ -182,7 +182,7 @@ func TestHarmlessDownloads(t *testing.T) {
 		{path: "/report.xls", mediaType: "application/vnd.ms-excel"},
 		{path: "/README.md", mediaType: "text/plain"},
 		{path: "/mail.tmpl", target: "@/blobs/9f3c", mediaType: "application/octet-stream"},
-		{path: "/page.html.gz", header: "Content-Encoding: gzip", body: packed.String()},
+		{path: "/page.html.gz", header: "Content-Encoding: gzip", body: packedCase().body},
 		{path: "/a.zip", body: zipStart},
 		{path: "/a.zip", target: "@/mirror/a.zip", mediaType: "application/zip", body: zipStart},
 		{path: "/cells.h5ad", target: "@/get.php?key=1", body: "\x89HDF\r\n\x1a\n\x00"},
@@ -202,37 +202,48 @@ func TestHarmlessDownloads(t *testing.T) {
 	})
 }
 
-func TestGuessOnlyNeedsAttention(t *testing.T) {
-	eachPageCase(t, []pageCase{
-		{path: "/10.1000/bmj.n71", target: "@/content/71"},
-		{path: "/10.1000/j.1365.2008.01390.x", target: "@/article/4"},
-		{path: "/users/j.doe", target: "/people/42"},
-		{path: "/run.xyz", target: "@/welcome", name: "run.txt"},
-		{path: "/manual/auth", target: "/manual/sso", body: plainPage},
-		{path: "/manual/old", target: "/manual/login/", body: plainPage, header: "Cache-Control: max-age=600"},
-		{path: "/pub", target: "/pub/", body: folderPage},
-	}, func(s *pageSite, asList bool) {
-		if out := s.get(0, asList); !strings.Contains(out, "downloaded a web page") {
-			s.Errorf("the command prints %q", out)
+func TestOrdinaryPages(t *testing.T) {
+	t.Parallel()
+	// Each item is a path, optionally followed by ">" and the target of its redirect.
+	for exit, items := range []string{
+		`/2024/05/waders /blog/tides.html /news/story.php?id=4 /Default.aspx /view.jsp /login.do /index.html.es /questions/11/why
+		/wiki/Node.js /wiki/St._Louis /wiki/Amazon.com /wiki/React.js>/wiki/React_(software) /review/example.com>/company/77
+		/10.1000/bmj.n71>@/content/71 /10.1000/j.1365.2008.01390.x>@/article/4 /10.5281/zenodo.123>@/records/123
+		/10.1016/j.heliyon.2020.e04079>@/pii/S24 /doi/10.1002/ece3.abc /doi/full/10.1111/ibi.v2 /abs/2301.07041v2 /abs/math.GT/0309136
+		/docs/3.12 /releases/tag/v1.2.3 /docs/1.x /releases/2.0.0.rc1 /artifact/5.3.RELEASE /project/numpy/2.0.0.dev0 /api/java.util>/api/java.util/
+		/users/j.doe>/people/42 /u/first.last /@jane.doe /~j.doe /people/Jane.Doe /j.doe/ /socketio/socket.io /manual/v2>/manual/latest/`,
+		`/jane.doe /mrdoob/three.js /api/numpy.ndarray /wiki/File:Godwit.jpg /10.1093/nar/gkab.e12>@/article/4 /whois/example.museum
+		/manual/auth>/manual/sso /manual/old>/manual/login/`,
+	} {
+		for item := range strings.FieldsSeq(items) {
+			t.Run(item, func(t *testing.T) {
+				path, target, _ := strings.Cut(item, ">")
+				s := newPageSite(t, pageCase{path: path, target: target, body: plainPage})
+				out := s.get(exit, false)
+				if (out == "") != (exit == 0) || strings.Contains(out, ".html") != (exit != 0) {
+					t.Errorf("the command prints %q", out)
+				}
+				if exit != 0 {
+					s.name = "page.html"
+					s.get(0, false)
+				}
+				s.wantSaved(plainPage)
+			})
 		}
-		s.wantSaved(cmp.Or(s.body, articlePage))
-		if out := s.needingAttention(); !strings.Contains(out, "source.maybe_page") {
-			s.Errorf("these transfers need attention: %s", out)
-		}
-		s.loggedIn.Store(true)
-		s.get(0, asList)
-		s.wantSaved(zipStart)
-	})
+	}
 }
 
-func (s *pageSite) needingAttention() string {
-	var out strings.Builder
-	run(s.Context(), []string{"transfer", "ls", "--needs-attention", "-o", "json", "--data-dir", filepath.Join(s.dir, "data")}, http.NoBody, &out, &out)
-	return out.String()
+// packedCase is saved with a warning, because neither name says whether the file should stay compressed.
+func packedCase() pageCase {
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_, _ = io.WriteString(z, articlePage)
+	_ = z.Close()
+	return pageCase{path: "/packed", name: "pub", header: "Content-Encoding: gzip", body: packed.String()}
 }
 
 func TestCompletionWaitShowsTheWarningOfAMember(t *testing.T) {
-	s := newPageSite(t, pageCase{path: "/pub", target: "/pub/", body: folderPage})
+	s := newPageSite(t, packedCase())
 	godwit := func(args ...string) string {
 		var out strings.Builder
 		if code := run(t.Context(), append(args, "--data-dir", filepath.Join(s.dir, "data")), http.NoBody, &out, &out); code != 0 {
@@ -247,30 +258,8 @@ func TestCompletionWaitShowsTheWarningOfAMember(t *testing.T) {
 			godwit("get", s.url, filepath.Join(s.dir, "pub"), "--completion-group", "g")
 		}
 		godwit("completion", "enable", "g")
-		if out := godwit("completion", "wait", "g", "-q"); strings.Contains(out, "warning: pub: downloaded a web page") != isMember {
+		if out := godwit("completion", "wait", "g", "-q"); strings.Contains(out, "warning: pub: file is compressed") != isMember {
 			t.Errorf("with a member: %t, the output is %q", isMember, out)
-		}
-	}
-}
-
-func TestGuessWithoutAName(t *testing.T) {
-	eachPageCase(t, []pageCase{
-		{path: "/pub/", body: folderPage},
-		{path: "/get.php?id=1", target: "/login.html", body: plainPage},
-	}, func(s *pageSite, asList bool) {
-		s.get(0, asList)
-		s.wantSaved(s.body)
-		if out := s.needingAttention(); !strings.Contains(out, "source.maybe_page") {
-			s.Errorf("these transfers need attention: %s", out)
-		}
-	})
-}
-
-func TestRepeatedIDKeepsItsWarning(t *testing.T) {
-	s := newPageSite(t, pageCase{path: "/10.1000/bmj.n71", target: "@/content/71"})
-	for range 2 {
-		if out := s.get(0, false, "--id", "paper"); !strings.Contains(out, "downloaded a web page") {
-			t.Errorf("the command prints %q", out)
 		}
 	}
 }
@@ -279,7 +268,7 @@ func TestRepeatedIDKeepsItsWarning(t *testing.T) {
 func TestChecksumConfirmsAPageWithLongRetry(t *testing.T) {
 	t.Parallel()
 	sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(articlePage)))
-	for _, c := range []pageCase{{path: "/fixture.dat"}, {path: "/10.1000/bmj.n71", target: "@/content/71"}} {
+	for _, c := range []pageCase{{path: "/fixture.dat"}, {path: "/run.xyz", target: "@/content/71"}} {
 		t.Run(c.path, func(t *testing.T) {
 			s := newPageSite(t, c)
 			if out := s.get(0, false, "--checksum", sum, "--retry-for", "1h", "--retries", "0"); out != "" {
@@ -295,6 +284,13 @@ func TestPageInPlaceOfTheFileFails(t *testing.T) {
 		{path: "/a.zip"},
 		{path: "/a.zip", header: "Content-Disposition: attachment"},
 		{path: "/pub/", name: "a.zip"},
+		{path: "/system-2.4.swu"},
+		{path: "/App.xcframework", header: "Last-Modified: " + someDate},
+		{path: "/users/j.doe/peaks.narrowPeak"},
+		{path: "/latest", name: "system.raucb"},
+		{path: "/run.xyz", target: "@/welcome", name: "run.txt"},
+		{path: "/builds/latest", target: "/login", body: plainPage},
+		{path: "/get.php?id=3", target: "/login.html", body: plainPage},
 		{path: "/cells.h5ad", target: "/login"},
 		{path: "/SRR1.sra", target: "@/maintenance.html"},
 		{path: "/genome.2bit", target: "/"},
@@ -344,9 +340,9 @@ func TestSavedPageIsReplaced(t *testing.T) {
 }
 
 func TestSavedPageWithoutRecordIsReplaced(t *testing.T) {
-	s := newPageSite(t, pageCase{path: "/cells.xyz"})
+	s := newPageSite(t, pageCase{path: "/cells"})
 	s.get(0, false) // nothing shows yet that this is no page
-	forget := []string{"transfer", "rm", filepath.Join(s.dir, "out", "cells.xyz"), "--data-dir", filepath.Join(s.dir, "data")}
+	forget := []string{"transfer", "rm", filepath.Join(s.dir, "out", "cells"), "--data-dir", filepath.Join(s.dir, "data")}
 	if got := run(t.Context(), forget, http.NoBody, io.Discard, io.Discard); got != 0 {
 		t.Fatalf("transfer rm exits with %d", got)
 	}

@@ -146,6 +146,9 @@ type Found struct {
 	Answer *Answer
 }
 
+// MaxAnswer is the maximum number of bytes kept from an upload's response body.
+const MaxAnswer = 64 << 10
+
 // Answer is a server's response to an upload.
 type Answer struct {
 	// Redacted is the part of the response that is safe to show to users.

@@ -66,7 +66,7 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 		Unchanged: isKnown(known, answer),
 		NextLink:  answer.NextLink,
 	}
-	if webpage.JudgeName(spec.Source, answer.Redacted) != webpage.Accept {
+	if webpage.Diverted(spec.Source, answer.Redacted) {
 		found.Name = ""
 	}
 	if read > 0 && !found.Unchanged {

@@ -166,7 +166,7 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 	return Answer{
 		Name:     found.GetFileName(),
 		Page:     response.Page() && response.Header("Content-Disposition") == "",
-		Diverted: webpage.JudgeName(sourceOf(want), response) == webpage.Refuse,
+		Diverted: webpage.Diverted(sourceOf(want), response),
 		Err:      err,
 	}
 }

@@ -120,9 +120,9 @@ func TestAnswersAreBounded(t *testing.T) {
 	}{
 		"empty":       {"Content-Length: 0\r\n\r\n", false, 0, 0},
 		"short":       {"Content-Length: 5\r\n\r\nhello", false, 5, 5},
-		"limit":       {"Content-Length: 65536\r\n\r\n" + long[:MaxAnswer], false, MaxAnswer, MaxAnswer},
-		"long":        {"Content-Length: 200000\r\n\r\n" + long, false, MaxAnswer, 200_000},
-		"unknown":     {"Connection: close\r\n\r\n" + long, false, MaxAnswer, content.UnknownSize},
+		"limit":       {"Content-Length: 65536\r\n\r\n" + long[:upload.MaxAnswer], false, upload.MaxAnswer, upload.MaxAnswer},
+		"long":        {"Content-Length: 200000\r\n\r\n" + long, false, upload.MaxAnswer, 200_000},
+		"unknown":     {"Connection: close\r\n\r\n" + long, false, upload.MaxAnswer, content.UnknownSize},
 		"known later": {"Connection: close\r\n\r\nhello", false, 5, 5},
 		"broken":      {"Content-Length: 10\r\n\r\nhello", false, 5, 10},
 		"stalls":      {"Content-Length: 10\r\n\r\nhello", true, 5, 10},

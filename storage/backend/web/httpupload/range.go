@@ -128,7 +128,7 @@ func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *Re
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: last.Answer()}
 	}
 	if from > 0 {
-		if f := p.checkBeginning(ctx, c, d, min(from, MaxAnswer)); f != nil {
+		if f := p.checkBeginning(ctx, c, d, min(from, upload.MaxAnswer)); f != nil {
 			return nil, f
 		}
 	}

@@ -16,9 +16,6 @@ import (
 	"godwit/transfer/place"
 )
 
-// MaxAnswer is the maximum number of bytes kept from an upload's response body.
-const MaxAnswer = 64 << 10
-
 // answerTimeout is the timeout for reading an upload's whole response. Some services start responding before they
 // assemble the object's parts.
 const answerTimeout = 15 * time.Minute
@@ -121,20 +118,20 @@ func (r *Reply) Refused() *upload.Failure {
 	return f
 }
 
-// read reads up to MaxAnswer bytes of the response body. An incomplete body is not a failure, because the status
+// read reads up to upload.MaxAnswer bytes of the response body. An incomplete body is not a failure, because the status
 // determines the outcome.
 func (r *Reply) read(x *network.Exchange, stall time.Duration) {
 	most := time.AfterFunc(answerTimeout, panics.Guard(x.Context, func() { x.Cancel(network.ErrStall) }))
 	defer most.Stop()
 	watch := time.AfterFunc(stall, panics.Guard(x.Context, func() { x.Cancel(network.ErrStall) }))
 	defer watch.Stop()
-	body, err := io.ReadAll(io.LimitReader(&touching{x.Response.Body, watch, stall}, MaxAnswer+1))
+	body, err := io.ReadAll(io.LimitReader(&touching{x.Response.Body, watch, stall}, upload.MaxAnswer+1))
 	r.Body = body
 	r.size = x.Response.ContentLength
 	r.Broken = err != nil
 	switch {
-	case len(body) > MaxAnswer:
-		r.Body = body[:MaxAnswer]
+	case len(body) > upload.MaxAnswer:
+		r.Body = body[:upload.MaxAnswer]
 	case err == nil:
 		r.size = int64(len(body))
 	}
