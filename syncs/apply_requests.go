@@ -1,7 +1,6 @@
 package syncs
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -174,16 +173,7 @@ func sameSettings(a, b *plan.Spec) bool {
 	x.Template.RetryFor = b.Template.RetryFor // a command may be repeated with or without --detach
 	x.Template.SourceMount = b.Template.SourceMount
 	x.Template.DestinationMount = b.Template.DestinationMount
-	return actsLike(&x, *b)
-}
-
-// actsLike is like [plan.Spec.Equal], but treats [plan.LinksSkip] as equal to the default when both skip the same
-// symlinks. Responses show the default as SKIP, so a client that sends the settings back must not cause a change.
-func actsLike(s *plan.Spec, o plan.Spec) bool {
-	if !s.RemoveSourceDirs && cmp.Or(s.Links, plan.LinksSkip) == cmp.Or(o.Links, plan.LinksSkip) {
-		o.Links = s.Links
-	}
-	return s.Equal(&o)
+	return x.Equal(b)
 }
 
 // sameWork reports whether a plan made with one spec is still valid for the other.
@@ -199,7 +189,7 @@ func sameWork(a, b *plan.Spec) bool {
 	x.KeepRuns = b.KeepRuns
 	x.Task = b.Task
 	x.Notifications = b.Notifications
-	return a.SameEnds(b) && a.Template.Site == b.Template.Site && actsLike(&x, *b)
+	return a.SameEnds(b) && a.Template.Site == b.Template.Site && x.Equal(b)
 }
 
 // sourceChange returns how the sync's index must be adapted because a request changes the source, or nil if the index

@@ -229,6 +229,7 @@ func (m *machine) startPlan() {
 		Extras:  extras,
 		Apart:   m.Apart,
 		Emptied: m.mayHaveMoved(),
+		First:   m.LastSuccess.IsZero(),
 	})
 }
 
@@ -375,8 +376,8 @@ func (m *machine) endStep() {
 		m.endPreview(a.status, a.reason, nil)
 	case pass.Run.DryRun:
 		m.endRun(a.status, a.reason, m.Index)
-	case !pass.Run.Partial && a.spec.ChangesFolders():
-		prune := a.spec.Delete == plan.DeleteAll && a.status == StatusSucceeded && !a.spec.Submission.Resumed
+	case !pass.Run.Partial && (a.spec.Perms || a.spec.CopiesFolders(&pass.Run.Cursor.Findings)):
+		prune := a.spec.Delete != "" && a.status == StatusSucceeded && !a.spec.Submission.Resumed
 		m.call(FinishFolders{Pass: pass, Prune: prune, Done: m.Work.Done})
 	default:
 		m.onFoldersFinished(nil)

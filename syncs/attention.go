@@ -125,11 +125,6 @@ func (s *State) attentionWarnings(run *Run) (warnings []*errcode.Error) {
 	if (run.Status != StatusSucceeded && run.Status != StatusIncomplete) || run.DryRun {
 		return nil
 	}
-	// Put the warning about skipped symlinks first, because a command prints only one warning in addition to those from
-	// warningsOf. A move within one disk or server has its own warning for symlinks.
-	if n := run.Counts.SkippedLinks; n > 0 && s.Spec.Links == "" && !keepsLinks(&s.Spec, run) {
-		warnings = append(warnings, errcode.Errorf(errcode.LinksSkipped, "skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
-	}
 	for _, w := range warningsOf(&s.Spec, run) {
 		if w.code != "" {
 			warnings = append(warnings, errcode.Errorf(w.code, "%s", w.text))

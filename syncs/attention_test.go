@@ -29,7 +29,7 @@ func TestAttentionAcrossRuns(t *testing.T) {
 	partial := syncs.RequestRun{Files: []string{"a"}}
 	ack := syncs.Acknowledge{}
 	failure := page{folderErr: true}
-	links := page{skippedLinks: 1}
+	kept := page{keptFiles: 1}
 	held := page{deletions: maxDeletions + 1}
 	for name, steps := range map[string][]step{
 		"a whole run clears a failure": {{whole, failure, errcode.SyncIncomplete}, {whole, page{}, ""}},
@@ -37,7 +37,7 @@ func TestAttentionAcrossRuns(t *testing.T) {
 			{whole, failure, errcode.SyncIncomplete},
 			{partial, page{}, errcode.SyncIncomplete},
 			{syncs.RequestRun{DryRun: true}, page{}, errcode.SyncIncomplete},
-			{partial, links, errcode.SyncIncomplete},
+			{partial, kept, errcode.SyncIncomplete},
 			{syncs.Acknowledge{Run: 4}, page{}, errcode.SyncIncomplete},
 			{ack, page{}, ""},
 			{partial, page{}, ""},
@@ -47,8 +47,8 @@ func TestAttentionAcrossRuns(t *testing.T) {
 			{syncs.RequestRun{Files: []string{"a"}, Retry: true}, page{}, ""},
 		},
 		"a retry does not end a doubt": {
-			{whole, page{folderErr: true, skippedLinks: 1}, errcode.SyncIncomplete},
-			{syncs.RequestRun{Files: []string{"a"}, Retry: true}, page{}, errcode.LinksSkipped},
+			{whole, page{folderErr: true, keptFiles: 1}, errcode.SyncIncomplete},
+			{syncs.RequestRun{Files: []string{"a"}, Retry: true}, page{}, errcode.NotDeleted},
 		},
 		"each failure asks": {{whole, failure, errcode.SyncIncomplete}, {ack, page{}, ""}, {whole, failure, errcode.SyncIncomplete}},
 		"a late acknowledgment": {
@@ -58,25 +58,25 @@ func TestAttentionAcrossRuns(t *testing.T) {
 			{syncs.Acknowledge{Run: 2}, page{}, ""},
 		},
 		"a doubt asks once while it recurs": {
-			{whole, links, errcode.LinksSkipped},
-			{whole, links, errcode.LinksSkipped},
+			{whole, kept, errcode.NotDeleted},
+			{whole, kept, errcode.NotDeleted},
 			{ack, page{}, ""},
-			{whole, links, ""},
+			{whole, kept, ""},
 			{partial, page{}, ""},
 			{whole, failure, errcode.SyncIncomplete},
-			{whole, links, ""},
-			{whole, page{skippedLinks: 2, excludesListed: true}, errcode.ListedExcluded},
+			{whole, kept, ""},
+			{whole, page{keptFiles: 2, excludesListed: true}, errcode.ListedExcluded},
 			{whole, page{}, ""},
-			{whole, links, errcode.LinksSkipped},
-			{partial, page{}, errcode.LinksSkipped},
+			{whole, kept, errcode.NotDeleted},
+			{partial, page{}, errcode.NotDeleted},
 			{ack, page{}, ""},
-			{whole, links, ""},
+			{whole, kept, ""},
 		},
 		"deletions that can no longer be approved": {{whole, held, errcode.NeedsApproval}, {partial, page{}, errcode.SyncIncomplete}},
 		"an approved run ends again": {
-			{whole, page{deletions: maxDeletions + 1, skippedLinks: 1}, errcode.NeedsApproval},
+			{whole, page{deletions: maxDeletions + 1, keptFiles: 1}, errcode.NeedsApproval},
 			{ack, page{}, ""},
-			{syncs.Approve{OnlyDeletions: true}, page{}, errcode.LinksSkipped},
+			{syncs.Approve{OnlyDeletions: true}, page{}, errcode.NotDeleted},
 		},
 		"a sync that has never run": {{ack, page{}, errcode.WorkNotStarted}},
 	} {

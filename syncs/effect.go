@@ -35,6 +35,8 @@ type (
 		// Apart is true if a move's source and destination are already known to be different folders; see
 		// [State.Apart]. Emptied is true if earlier runs may have moved all source files.
 		Apart, Emptied bool
+		// First is set if no run has succeeded yet.
+		First bool
 	}
 	// DeleteBatches deletes batches in the background. The response is BatchesDeleted.
 	DeleteBatches struct{ IDs []string }
@@ -139,7 +141,7 @@ type (
 	// FoldersRenamed.
 	RenameFolders struct{ Pass }
 	// FinishFolders creates empty folders at the destination and sets folder modes. If Prune is set, it also removes
-	// empty folders that are not in the source. The result is FoldersFinished.
+	// the empty folders that --delete covers. The result is FoldersFinished.
 	FinishFolders struct {
 		Pass
 		Prune bool

@@ -1,7 +1,6 @@
 package syncs
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -29,7 +28,7 @@ func identityOf(s *plan.Spec) string {
 		serverOf(s.Template.Destination, s.Template.Site),
 		fmt.Sprintf("%q", f.Exclude),
 		fmt.Sprintf("%d %d %d %d", f.MinSize, f.MaxSize, f.MinAge, f.MaxAge),
-		string(cmp.Or(s.Links, plan.LinksSkip)),
+		string(s.Links),
 		s.DoneFile,
 	})
 }

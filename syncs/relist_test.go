@@ -119,7 +119,7 @@ func TestRunDuringAPauseListsAgain(t *testing.T) {
 
 func TestWarningOutlastsTheSecondListing(t *testing.T) {
 	w := newSimulation(t)
-	next := page{outdated: 1, skippedLinks: 1}
+	next := page{outdated: 1, keptFiles: 1}
 	w.list = func() []page {
 		pages := []page{next}
 		next = page{}
@@ -127,7 +127,7 @@ func TestWarningOutlastsTheSecondListing(t *testing.T) {
 	}
 	w.start(settings())
 	w.wantLast(syncs.StatusSucceeded)
-	if got := w.attention(); got != errcode.LinksSkipped {
-		t.Errorf("the attention is %q, want %q", got, errcode.LinksSkipped)
+	if got := w.attention(); got != errcode.NotDeleted {
+		t.Errorf("the attention is %q, want %q", got, errcode.NotDeleted)
 	}
 }

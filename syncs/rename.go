@@ -2,7 +2,6 @@ package syncs
 
 import (
 	"fmt"
-	"strings"
 
 	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
@@ -58,24 +57,5 @@ func renameWarnings(spec *plan.Spec, run *Run) (warnings []warning) {
 	if n := counts.Done[plan.New].Files + counts.Done[plan.Changed].Files - counts.Renamed.Files; n > 0 && !run.DryRun {
 		warnings = append(warnings, warning{informative, fmt.Sprintf("%s had to be copied instead of renamed; %s", plan.CountedFiles(n), errcode.LostInCopy)})
 	}
-	if keepsLinks(spec, run) {
-		text := fmt.Sprintf("%s (%d)", keptLinks, counts.SkippedLinks)
-		if spec.Template.Source.Scheme().IsLocal() {
-			text += "; to move them, pass --links keep"
-		}
-		warnings = append(warnings, warning{errcode.LinksSkipped, text})
-	}
 	return warnings
-}
-
-// keptLinks is the prefix of the warning for a move that left symlinks behind.
-const keptLinks = "the source keeps its symbolic links"
-
-// IsLinkWarning reports whether a run's warning is about skipped symlinks.
-func IsLinkWarning(text string) bool { return strings.HasPrefix(text, keptLinks) }
-
-// keepsLinks reports whether a move within one disk or server moved files or folders but left symlinks behind, without
-// --links being set.
-func keepsLinks(spec *plan.Spec, run *Run) bool {
-	return spec.MayRename() && run.Counts.SkippedLinks > 0 && spec.Links == "" && (run.Total().Removed > 0 || spec.RemoveSourceDirs)
 }

@@ -24,9 +24,6 @@ func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	// them, so check it too.
 	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[plan.Ignored].Files+vanished+uncopyable
 	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < spec.ListedPaths()
-	// It is normal to find no files if the source of a move or feed is empty between deliveries, or if the patterns
-	// currently match nothing. In those cases a skipped symlink causes only a warning.
-	mayBeIdle := spec.DeliversOnce() || len(spec.Filter.Include)+len(spec.Filter.Exclude) > 0
 	switch {
 	case missing > 0 && missing == vanished && !hasFiles && uncopyable == 0 && !mayHaveFolders:
 		return NoListedPath
@@ -42,10 +39,6 @@ func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	case counts.SkippedLinks > 0 && spec.Links == plan.LinksFollow:
 		return fmt.Sprintf("could not follow %s: broken, looping or pointing outside the source; "+
 			"pass --links follow-all for targets outside the source, or exclude such links", links(counts.SkippedLinks))
-	case hasFiles, mayBeIdle, spec.Links == plan.LinksSkip:
-		return ""
-	case counts.SkippedLinks > 0:
-		return fmt.Sprintf("nothing copied: source contains only %s; %s", links(counts.SkippedLinks), adviceOnLinks(spec))
 	}
 	return ""
 }
@@ -97,21 +90,6 @@ func namesMore(a, b *plan.Spec) bool {
 
 // isScheduled reports whether the run has no caller waiting for it.
 func (r *Run) isScheduled() bool { return !r.Requested && !r.DryRun }
-
-// adviceOnLinks returns a hint about symlinks that a sync skips.
-func adviceOnLinks(spec *plan.Spec) string {
-	source := spec.Template.Source.Scheme()
-	keeps := source.IsLocal() && spec.Template.Destination.Scheme().IsLocal()
-	switch follows := plan.ShowsLinks(source) && !spec.RemoveSource; {
-	case keeps && follows:
-		return "pass --links follow or --links keep, or exclude the links"
-	case keeps:
-		return "pass --links keep, or exclude the links"
-	case follows:
-		return "pass --links follow, or exclude the links"
-	}
-	return "copy the link targets directly, or exclude the links"
-}
 
 // links formats n as "1 symbolic link" or "n symbolic links".
 func links(n int64) string {

@@ -32,9 +32,6 @@ func TestShortfall(t *testing.T) {
 		"the other is too small": {spec: plan.Spec{Filter: list}, counts: counts{vanished: 1, filtered: 1}, want: "is missing 1 of"},
 		"the other is a folder":  {spec: plan.Spec{Filter: filter.Filter{Files: []string{"a", "b/"}}}, counts: counts{vanished: 1}, want: "is missing 1 of"},
 		"a link is not followed": {spec: plan.Spec{Links: plan.LinksFollow}, counts: counts{links: 1, kept: 1}, want: "could not follow"},
-		"only links":             {counts: counts{links: 2}, want: "only 2 symbolic links"},
-		"a link and a pipe":      {counts: counts{links: 1, special: 1}, want: "only 1 symbolic link"},
-		"only listed links":      {spec: plan.Spec{Filter: list}, counts: counts{links: 2}, want: "only 2 symbolic links"},
 		"a move of another list": {state: otherList, spec: plan.Spec{Filter: list, Options: moves}, scope: requested, counts: counts{vanished: 2}, want: NoListedPath},
 		"a path never moved":     {state: moved(1), spec: plan.Spec{Filter: list, Options: moves}, scope: requested, counts: counts{vanished: 2}, want: "is missing 1 of"},
 
@@ -55,6 +52,7 @@ func TestShortfall(t *testing.T) {
 		"an inbox awaits its list":  {spec: plan.Spec{Filter: list, Options: moves}, counts: counts{vanished: 2}},
 		"a new inbox with a link":   {spec: plan.Spec{Options: moves}, counts: counts{links: 1}},
 		"an idle inbox with a link": {state: moved(1), spec: plan.Spec{Options: moves}, scope: requested, counts: counts{links: 1}},
+		"only broken links":         {counts: counts{links: 2}},
 	} {
 		run := &Run{Number: 2, Scope: c.scope, Counts: plan.Counts{SkippedLinks: c.counts.links, SkippedSpecial: c.counts.special}}
 		run.Counts.Done[plan.Vanished].Files = c.counts.vanished
@@ -62,22 +60,6 @@ func TestShortfall(t *testing.T) {
 		run.Cursor.Listed.Source = c.counts.kept + c.counts.filtered
 		if got := c.state.shortfall(&c.spec, run); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: the shortfall is %q, want %q", name, got, c.want)
-		}
-	}
-}
-
-func TestExplicitSkipIsNoOtherSetting(t *testing.T) {
-	for _, c := range []struct {
-		links        plan.LinkMode
-		movesFolders bool
-		same         bool
-	}{{plan.LinksSkip, false, true}, {plan.LinksSkip, true, false}, {plan.LinksKeep, false, false}} {
-		var usual plan.Spec
-		usual.RemoveSourceDirs = c.movesFolders
-		explicit := usual
-		explicit.Links = c.links
-		if sameSettings(&usual, &explicit) != c.same || sameWork(&explicit, &usual) != c.same {
-			t.Errorf("%+v: the comparison with the default is wrong", c)
 		}
 	}
 }

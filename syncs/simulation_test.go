@@ -56,8 +56,8 @@ type simulation struct {
 type page struct {
 	copies, deletions, unstable int64
 	folderErr                   bool
-	// skippedLinks and excludesListed are reasons for doubts.
-	skippedLinks   int64
+	// keptFiles and excludesListed are reasons for doubts.
+	keptFiles      int64
 	excludesListed bool
 	// outdated counts the files that vanish.
 	outdated int64
@@ -322,7 +322,7 @@ func (w *simulation) plan() {
 		ref.Counts.Pending.Files = next.copies
 		ref.Counts.Deletable.Files = next.deletions
 		ref.Counts.Done[plan.Unstable].Files = next.unstable
-		ref.Counts.SkippedLinks = next.skippedLinks
+		ref.Counts.SkippedDeletions = next.keptFiles
 		ref.Counts.Outdated = next.outdated
 		p.Run.Table = append(slices.Clip(p.Run.Table), ref)
 		planned := syncs.PagePlanned{Plan: p.Plan, Table: p.Run.Table}

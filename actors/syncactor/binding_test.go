@@ -212,7 +212,7 @@ func TestBoundMoveRenamesNoWholeFolder(t *testing.T) {
 		f.settings.Delete = ""
 		f.settings.RemoveSource = true
 		f.settings.RemoveSourceDirs = true
-		f.settings.EmptyDirs = true
+		f.settings.EmptyDirs = new(true)
 		if !f.settings.RenamesFolders() {
 			f.Fatal("these settings rename no folders")
 		}

@@ -128,26 +128,33 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders, repo
 	syncer.Emptied = true
 	folders := syncer.Folders(w.cfg.Guard)
 	folders.Waiting = func(_ string, err *errcode.Error) { report(syncs.FoldersDelayed{Err: err}) }
-	folderErrs := folders.Copy(ctx, c.Prune)
+	var copied iter.Seq[string]
+	if c.Prune {
+		copied = w.pathsOf(ctx, c.Done, func(c plan.Counts) bool { return c.Done[plan.Ignored].Files > 0 }, (*plan.Entry).IsFolder)
+	}
+	var folderErrs []plan.FolderError
+	if c.Spec.CopiesFolders(&c.Run.Cursor.Findings) {
+		folderErrs = folders.Copy(ctx, copied)
+	}
 	folderErrs = append(folderErrs, folders.Finish(ctx)...)
 	finished := syncs.FoldersFinished{FolderErrors: folderErrs}
 	if len(folderErrs) == 0 {
 		finished.Dropped = folders.Dropped(ctx)
-		finished.FolderErrors = folders.RemoveSource(ctx, w.removedPaths(ctx, c.Done))
+		removed := w.pathsOf(ctx, c.Done, func(c plan.Counts) bool { return c.Removed > 0 }, func(e *plan.Entry) bool { return e.Removed })
+		finished.FolderErrors = folders.RemoveSource(ctx, removed)
 	}
 	return finished
 }
 
-// removedPaths yields the paths in a table whose source files were removed. It skips unreadable pages.
-func (w *worker) removedPaths(ctx context.Context, table plan.Table) iter.Seq[string] {
+// pathsOf yields the paths of the selected entries in the pages for which where returns true. It skips unreadable pages.
+func (w *worker) pathsOf(ctx context.Context, table plan.Table, where func(plan.Counts) bool, selects func(*plan.Entry) bool) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		query := pages.Query{Where: func(c plan.Counts) bool { return c.Removed > 0 }}
-		for page, err := range w.pages.Pages(ctx, table, query) {
+		for page, err := range w.pages.Pages(ctx, table, pages.Query{Where: where}) {
 			if err != nil { // harmless: the page's folders are just not removed
 				continue
 			}
 			for _, e := range page.Entries {
-				if e.Removed && !yield(e.Path) {
+				if selects(&e) && !yield(e.Path) {
 					return
 				}
 			}

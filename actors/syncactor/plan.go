@@ -82,7 +82,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	if w.removesOrphans(c.Spec, &c.Run) {
 		p.lister.FoundPartial = w.orphanRemover(ctx, syncer)
 	}
-	planned := p.all(ctx)
+	planned := p.all(ctx, c.First)
 	if c.Run.Partial {
 		planned = p.named(ctx, c.Run.Files)
 	}

@@ -25,10 +25,21 @@ type planner struct {
 
 type yieldPage = func(*plan.Page, error) bool
 
-// all yields the plan, one page at a time, for a run that lists the entire source.
-func (p *planner) all(ctx context.Context) iter.Seq2[*plan.Page, error] {
+// all yields the plan, one page at a time, for a run that lists the entire source. See [syncs.StartPlan] for the
+// meaning of first.
+func (p *planner) all(ctx context.Context, first bool) iter.Seq2[*plan.Page, error] {
 	return func(yield yieldPage) {
-		p.merge(ctx, p.lister.ListSource(ctx, p.input.From.After), p.index, yield)
+		p.lister.Folders = p.rules.EmptyDirs && !p.rules.DeliversOnce()
+		p.merge(ctx, p.lister.ListSource(ctx, p.input.From.After), p.index, func(page *plan.Page, err error) bool {
+			// Listings do not include the source folder itself. A move leaves emptied folders behind, which later runs must
+			// not deliver again.
+			isEmpty := err == nil && page.Next.Paths == 0 && len(page.FolderErrors) == 0
+			mayLackFolders := isEmpty || (err == nil && !p.lister.Folders)
+			if first && p.rules.EmptyDirs && mayLackFolders {
+				page.Next.Findings.FoldersDiffer = true
+			}
+			return yield(page, err)
+		})
 	}
 }
 

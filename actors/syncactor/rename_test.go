@@ -21,7 +21,7 @@ func (f *fixture) startRename() {
 	f.startMove(func(s *plan.Spec) {
 		s.Template.NoMetadata = false
 		s.RemoveSourceDirs = true
-		s.EmptyDirs = true
+		s.EmptyDirs = new(true)
 	})
 }
 

@@ -52,6 +52,7 @@ var builtIn = []Conversion{
 	Convert("", maps.Clone[map[string]string], maps.Clone[map[string]string]),
 	Convert("", maps.Clone[map[string]int64], maps.Clone[map[string]int64]),
 	same[[]byte](),
+	same[*bool](),
 	same[*int64](),
 	same[*float64](),
 }

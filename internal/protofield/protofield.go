@@ -19,7 +19,7 @@
 // A tag may have one modifier after a comma. "inline" flattens a struct's fields into the enclosing message.
 // "omitempty" leaves the message unset if the struct is zero. Any other modifier selects a [Conversion].
 //
-// Only byte slices and pointers to numbers are shared between a struct and its message.
+// Only byte slices and pointers to numbers and booleans are shared between a struct and its message.
 //
 // Fields are copied by offset using package unsafe. When transferring many small files, copying takes 2.6% of CPU
 // time, compared with 4.7% using package reflect. Restarts read only summaries and do not benefit.

@@ -118,7 +118,6 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 	backends := s.places(ctx)
 	opts.Skip = backends.Hidden(at.URL())
 	if opts.FollowLinks { // a symlink may point to the node's own files
-		opts.Skip = filetree.HiddenIn(backends, filetree.AsFolder(at).URL(), true)
 		opts.Unfollowed = filetree.RefusedIn(backends, filetree.AsFolder(at).URL())
 	}
 	list := func(opts backend.ListOptions) iter.Seq2[backend.Info, error] {

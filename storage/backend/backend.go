@@ -74,6 +74,9 @@ type Info struct {
 	// Link reports whether the entry is an unfollowed symlink. Target is the link target, if known.
 	Link   bool
 	Target string
+	// Unfollowed is set for a symlink that a listing with FollowLinks must not or cannot follow, although it is not known to
+	// be broken or part of a loop.
+	Unfollowed bool
 	// Special reports whether the entry is a device, pipe or socket.
 	Special bool
 	// Size is in bytes, or content.UnknownSize.
@@ -198,7 +201,10 @@ type ListOptions struct {
 	AnyIndex bool
 	// FollowLinks lists the targets of symlinks. FollowOutside also allows targets outside the listed folder.
 	FollowLinks, FollowOutside bool
-	// Unfollowed, if not nil, reports whether a symlink must not be followed. It may be called concurrently.
+	// OmitBroken allows omitting broken symlinks, which saves a request for each folder on FTP.
+	OmitBroken bool
+	// Unfollowed, if not nil, reports whether a symlink must not be followed, or an entry below a followed symlink must
+	// be omitted. It may be called concurrently.
 	Unfollowed func(path string) bool
 	// Avoided is the resolved path of a folder, or "". Symlinks that point into that folder, or to one of its parents,
 	// are not followed.

@@ -109,13 +109,9 @@ func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec
 	if e := rules.Filter.Err(); e != nil {
 		return nil, e
 	}
-	opts := filetree.Options{
-		Follow:        spec.Links.Follows() || !from.IsFolder(),
-		FollowOutside: spec.Links == plan.LinksFollowAll,
-		AnyIndex:      spec.AnyIndex,
-		SortFirst:     spec.SortFirst,
-		Connections:   spec.Template.Connections,
-	}
+	opts := filetree.SourceOptions(rules)
+	opts.Follow = opts.Follow || !from.IsFolder()
+	opts.Connections = spec.Template.Connections
 	source, err := filetree.New(backends, from, opts)
 	if err != nil {
 		return nil, err
@@ -162,6 +158,7 @@ func (c *checker) compareFolders(ctx context.Context, report func([]Finding) err
 		}
 	}
 	lister := syncio.NewLister(c.source, c.destination, c.rules)
+	lister.Folders = c.rules.EmptyDirs
 	for e := range c.rules.Pairs(lister.ListSource(ctx, ""), lister.ListDestination(ctx, ""), lister.SourceFolders(ctx), onFolderError) {
 		add(e)
 		if failure != nil {

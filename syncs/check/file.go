@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"strings"
 
 	"godwit/storage/backend"
 	"godwit/storage/filecompare"
@@ -17,6 +18,16 @@ import (
 
 // judge compares the two files of an entry.
 func (c *checker) judge(ctx context.Context, it *filework.Item, e *plan.Entry) (plan.ComparisonResult, error) {
+	folder, isFolder := strings.CutSuffix(e.Path, "/")
+	switch listed := cmp.Or(e.Source, e.Destination); {
+	case !isFolder || listed == nil || listed.Kind != content.Special:
+	case e.Source == nil:
+		return plan.OnlyAtDestination, nil
+	case c.rules.MayHide(e.Path) && c.destination.HasFolder(ctx, folder):
+		return plan.NotSelected, nil
+	default:
+		return plan.OnlyAtSource, nil
+	}
 	if e.Path != "" {
 		if err := plan.CheckListed(c.source.Scheme, e.Path); err != nil {
 			return plan.Undecided, err

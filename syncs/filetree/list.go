@@ -20,6 +20,7 @@ func (t *Tree) ListOptions() backend.ListOptions {
 		SortFirst:     t.SortFirst,
 		FollowLinks:   t.Follow,
 		FollowOutside: t.FollowOutside,
+		OmitBroken:    t.OmitBroken,
 		Unfollowed:    t.Unfollowed,
 		AnyIndex:      t.AnyIndex,
 		Concurrency:   t.Connections,

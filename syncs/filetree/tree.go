@@ -9,6 +9,7 @@ import (
 
 	"godwit/internal/abspath"
 	"godwit/storage/backend"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -19,6 +20,8 @@ type Options struct {
 	// Follow lists symlink targets instead of the symlinks. FollowOutside also follows symlinks that point outside the
 	// folder.
 	Follow, FollowOutside bool
+	// OmitBroken is [backend.ListOptions.OmitBroken].
+	OmitBroken bool
 	// AnyIndex accepts directory index pages from unrecognized web servers.
 	AnyIndex bool
 	// Growing allows files to be appended to while they are read.
@@ -27,6 +30,17 @@ type Options struct {
 	SortFirst bool
 	// Connections is the user's connection limit for a listing, or 0.
 	Connections int
+}
+
+// SourceOptions returns the options for the source of a sync.
+func SourceOptions(rules *plan.Rules) Options {
+	return Options{
+		Follow:        rules.Links.Follows(),
+		FollowOutside: rules.Links == plan.LinksFollowAll,
+		OmitBroken:    rules.DefaultLinks,
+		AnyIndex:      rules.AnyIndex,
+		SortFirst:     rules.SortFirst,
+	}
 }
 
 // Tree is a folder together with its backend. If the root is a single file instead, that file's relative path is "".
@@ -62,7 +76,9 @@ func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree
 		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", root.Scheme().Name)
 	}
 	t := &Tree{Options: opts, Backend: b, Lister: lister, Root: root, Scheme: root.Scheme(), backends: backends}
-	t.Hidden = HiddenIn(backends, root.URL(), opts.Follow)
+	if backends.Hidden != nil {
+		t.Hidden = backends.Hidden(root.URL())
+	}
 	t.Unfollowed = RefusedIn(backends, root.URL())
 	if files, ok := b.(backend.FileSystem); ok {
 		t.RealPath = strings.TrimSuffix(abspath.Resolve(t.Name("")), "/")

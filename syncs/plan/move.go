@@ -167,5 +167,5 @@ func (c *Counts) countMove(e *Entry, run int64) {
 
 // renamesLink reports whether e is a symlink that is moved by renaming it.
 func (r *Rules) renamesLink(e *Entry) bool {
-	return r.Renames && r.RemoveSourceDirs && r.Links == "" && e.Source.Kind == content.Link && e.Destination == nil
+	return r.Renames && r.Links == "" && e.Source.Kind == content.Link && e.Destination == nil
 }

@@ -38,9 +38,18 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 				return
 			}
 			p.at.After = path
+			if source, destination, found := p.takeFolders(path); found {
+				if e, differs := p.pairFolders(path, source, destination); differs && !yield(e) {
+					return
+				}
+				continue
+			}
 			s, sourceKnown := p.source.take(path)
 			d, destinationKnown := p.destination.take(path)
 			belowLink := p.hiddenByLink(path, s, false) // a path below a skipped symlink may still exist at the source
+			if r.IsGone(path, s) && d != nil && d.Kind == content.Regular {
+				s = nil
+			}
 			switch {
 			case !sourceKnown, belowLink && s == nil && d != nil, !r.Filter.SelectsPath(path) && !r.hidesFolder(path, s):
 			case !destinationKnown && s != nil:
@@ -58,6 +67,16 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 			}
 		}
 	}
+}
+
+// pairFolders returns the entry for an empty folder that only one side has. A bucket need not have the folders of its copy.
+func (p *planner) pairFolders(path string, source, destination folder) (e Entry, differs bool) {
+	v := &content.Version{Kind: content.Special}
+	if source.exists {
+		return Entry{Path: path, Source: v}, source.empty && destination.missing
+	}
+	ignored := p.rules.OneWay || p.rules.SourceScheme.HasBuckets() || p.hiddenByLink(path, nil, false)
+	return Entry{Path: path, Destination: v}, source.missing && destination.empty && !ignored
 }
 
 // ComparisonResult is the result of comparing a path in the source and destination.
@@ -88,7 +107,9 @@ func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) 
 		return NotSelected, nil
 	case s == nil:
 		return OnlyAtDestination, nil
-	case r.isBrokenLink(s):
+	case r.losesData(s):
+		return Undecided, r.errUncopiedLink()
+	case r.isBrokenLink(s) && (!r.DefaultLinks || (d != nil && d.Kind == content.Regular)):
 		return Undecided, errcode.Errorf(errcode.ListFailed, "symlink is broken, points outside the source or forms a loop")
 	case r.skips(s):
 		return NotCompared, nil

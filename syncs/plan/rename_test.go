@@ -22,7 +22,7 @@ func TestMoveRenames(t *testing.T) {
 			s.Outbox = true
 		}, true, false},
 	} {
-		s := Spec{Options: Options{RemoveSource: true, RemoveSourceDirs: true, EmptyDirs: true}}
+		s := Spec{Options: Options{RemoveSource: true, RemoveSourceDirs: true}}
 		s.Template.Source = place.EndAt("file:///a/")
 		s.Template.Destination = place.EndAt("file:///b/")
 		c.change(&s)

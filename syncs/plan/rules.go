@@ -6,7 +6,6 @@ import (
 
 	"godwit/syncs/filter"
 	"godwit/transfer/content"
-	"godwit/transfer/errcode"
 	"godwit/transfer/evidence"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -54,24 +53,6 @@ const (
 	DeleteAll DeleteMode = "ALL"
 )
 
-// LinkMode selects how a sync handles symbolic links.
-type LinkMode string
-
-// LinkMode values. The zero value skips symlinks, unless a move renames their parent folder.
-const (
-	// LinksSkip skips all symlinks, including those in renamed folders, without a warning.
-	LinksSkip LinkMode = "SKIP"
-	// LinksKeep creates the same link at the destination.
-	LinksKeep LinkMode = "KEEP"
-	// LinksFollow copies link targets. The listing must report targets instead of links.
-	LinksFollow LinkMode = "FOLLOW"
-	// LinksFollowAll is like LinksFollow but also copies targets outside the source.
-	LinksFollowAll LinkMode = "FOLLOW_ALL"
-)
-
-// Follows reports whether the sync copies link targets.
-func (m LinkMode) Follows() bool { return m == LinksFollow || m == LinksFollowAll }
-
 // ClockMargin is how far behind a server's clock is assumed to be, at most, when the server does not report its time.
 const ClockMargin = time.Minute
 
@@ -90,6 +71,10 @@ type Rules struct {
 	Delete   DeleteMode
 	Extras   Extras
 	Links    LinkMode
+	// DefaultLinks is set if the user did not choose Links.
+	DefaultLinks bool
+	// EmptyDirs copies empty folders.
+	EmptyDirs bool
 	// Backups keeps replaced and deleted files. BackupsInPlace is set if they stay in the same folder, with a
 	// suffix.
 	Backups, BackupsInPlace bool
@@ -150,7 +135,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.Source = nil
 		r.policy().decideAbsent(r, &e)
 	case r.hidesFolder(path, source):
-		e.setLastingOutcome(Skipped)
+		r.Skip(&e)
 	case !r.Filter.SelectsPath(path):
 		e.ignore()
 	case source == nil:
@@ -299,14 +284,14 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	s := e.Source
 	d := e.Destination
 	switch {
-	case r.isBrokenLink(s) && d != nil && e.Synced != nil && e.Synced.Source.Kind == content.Regular:
-		// An earlier run copied this symlink's target with --links follow, and the symlink is now broken.
-		// Skipping it would report success although the copy can never be updated, so fail the file and keep
-		// the copy. See syncio's TestBrokenLinkKeepsItsCopies.
+	case r.isBrokenLink(s) && !r.losesData(s) && e.hasCopyOfFile():
+		// An earlier run copied this symlink's target, and the symlink is now broken. Skipping it would report success
+		// although the copy can never be updated, so fail the file and keep the copy. See syncio's
+		// TestBrokenLinkKeepsItsCopies.
 		e.Fail(errBrokenLink())
 		return
 	case r.skips(s) && !r.renamesLink(e), IsMarker(r.SourceScheme, e.Path, s.Size):
-		e.setLastingOutcome(Skipped)
+		r.Skip(e)
 		return
 	case r.Filter.Done.Matches(e.Path):
 		// A marker file such as _SUCCESS is copied regardless of the size and age filters.
@@ -345,6 +330,10 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	}
 }
 
+func (e *Entry) hasCopyOfFile() bool {
+	return e.Destination != nil && e.Synced != nil && e.Synced.Source.Kind == content.Regular
+}
+
 // needsStat reports whether e's listed versions are too imprecise to choose an action.
 func (r *Rules) needsStat(e *Entry) bool {
 	s := e.Source
@@ -358,33 +347,6 @@ func (r *Rules) needsStat(e *Entry) bool {
 		return e.Synced == nil && !d.Comparable() // --delete needs the exact version to detect later modifications
 	}
 	return !s.Comparable() || !d.Comparable()
-}
-
-func (r *Rules) skips(v *content.Version) bool {
-	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
-}
-
-// MayHideFolder reports whether v is a skipped symlink whose name does not match the filter, but which could point to a
-// folder with matching files, as with --include '*.csv'. If so, the caller should check whether it points to a folder.
-func (r *Rules) MayHideFolder(path string, v *content.Version) bool {
-	return v.Kind == content.Link && r.skips(v) && !r.Filter.SelectsPath(path) && !r.Filter.SkipsFolder(path+"/")
-}
-
-// LinkToFolder is the placeholder ETag of a symlink that points to a folder.
-const LinkToFolder = "/"
-
-// hidesFolder reports whether v is a skipped symlink to a folder that may contain matching files.
-func (r *Rules) hidesFolder(path string, v *content.Version) bool {
-	return v != nil && v.ETag == LinkToFolder && r.MayHideFolder(path, v)
-}
-
-// isBrokenLink reports whether v is a symlink that should be followed but cannot be.
-func (r *Rules) isBrokenLink(v *content.Version) bool {
-	return v.Kind == content.Link && r.Links.Follows()
-}
-
-func errBrokenLink() *errcode.Error {
-	return errcode.Errorf(errcode.ListFailed, "symlink is broken, points outside the source or forms a loop (existing copy kept); fix, remove or exclude the symlink")
 }
 
 func mayBeEqual(s, d *content.Version) bool {

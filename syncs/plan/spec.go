@@ -56,6 +56,8 @@ type Spec struct {
 	// server as the destination.
 	BackupDir string   `option:"backup_dir"`
 	Links     LinkMode `option:"links"`
+	// EmptyDirs specifies whether to copy empty folders. It is nil for the default; see [Spec.copiesEmptyDirs].
+	EmptyDirs *bool `option:"empty_dirs"`
 	// Perms enables copying permission bits.
 	Perms bool `option:"perms"`
 	// StableFor is how long a source file must be unchanged before it is copied. Zero disables the wait, and nil
@@ -90,8 +92,6 @@ type Options struct {
 	KeepRuns int `option:"keep_runs"`
 	// Update skips files that are newer at the destination.
 	Update bool `option:"update"`
-	// EmptyDirs copies empty folders.
-	EmptyDirs bool `option:"empty_dirs"`
 	// BackupSuffix is appended to the names of replaced and deleted files. Setting it enables backups even
 	// without a backup folder.
 	BackupSuffix string `option:"backup_suffix"`
@@ -206,9 +206,6 @@ func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 // HasRunLimit reports whether the sync has an overall rate or connection limit, which requires running one batch at a time.
 func (s *Spec) HasRunLimit() bool { return s.Template.HasOwnRate() || s.Template.Connections > 0 }
 
-// ChangesFolders reports whether the sync creates or removes folders, or sets their permissions, after copying the files.
-func (s *Spec) ChangesFolders() bool { return s.Perms || s.EmptyDirs || s.RemoveSourceDirs }
-
 // Rules returns the rules for one execution of the sync, given its sequence number and start time.
 func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	source := s.Template.Source.Scheme()
@@ -224,7 +221,9 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Delete:            s.Delete,
 		Backups:           s.BackupSuffix != "" || s.BackupDir != "",
 		BackupsInPlace:    s.BackupSuffix != "" && s.BackupDir == "",
-		Links:             s.Links,
+		Links:             s.linkMode(),
+		DefaultLinks:      s.Links == "",
+		EmptyDirs:         s.copiesEmptyDirs(),
 		Folders:           !destination.HasBuckets(),
 		Hashes:            source.Hashes,
 		Perms:             s.Perms,
@@ -412,7 +411,7 @@ func normalizeModes(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Enum, "links", "link mode must be SKIP, KEEP, FOLLOW or FOLLOW_ALL")
 	case s.Links == LinksKeep && !bothLocal:
 		return errcode.Invalid(errcode.Field, "links", "symlinks can be preserved only between local folders; "+
-			"omit this option to skip them, or follow them")
+			"omit this option to follow them")
 	case s.Links.Follows() && !ShowsLinks(source):
 		return errcode.Invalid(errcode.Field, "links", "symlinks can be followed only in local, SFTP and FTP sources; omit this option")
 	case s.Perms && !(source.HasModes() && destination.HasModes()):
@@ -432,7 +431,7 @@ func checkOptions(s *Spec) *errcode.Error {
 	case s.Update && s.Template.Outgoing.InPlace:
 		return errcode.Invalid(errcode.Field, "update",
 			"--update cannot be used with --inplace: a partial file would be kept as the newer one")
-	case s.EmptyDirs && s.Template.Destination.Scheme().HasBuckets():
+	case s.copiesEmptyDirs() && s.Template.Destination.Scheme().HasBuckets():
 		return errcode.Invalid(errcode.Field, "empty_dirs", "buckets have no folders; omit this option")
 	}
 	return nil

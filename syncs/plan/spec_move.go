@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"godwit/transfer/errcode"
@@ -130,12 +129,7 @@ func (s *Spec) renamesFiles() bool { return s.MayRename() && !s.AwaitsEvents() }
 
 // RenamesFolders reports whether s can move a whole folder with a single rename.
 func (s *Spec) RenamesFolders() bool {
-	filter := s.Filter
-	// The pattern ** matches every file, so it is the same as having no filter.
-	if slices.Equal(filter.Include, []string{"**"}) {
-		filter.Include = nil
-	}
-	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
+	movesAll := s.RemoveSourceDirs && s.copiesEmptyDirs() && s.Links != LinksSkip && s.selectsAll()
 	waits := s.StableFor != nil && *s.StableFor > 0
 	examinesFiles := s.Task != nil || waits || len(s.Checksums) > 0 || s.DoneFile != ""
 	// If one folder contains the other, a rename could move the source or destination itself.

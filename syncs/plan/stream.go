@@ -12,6 +12,8 @@ import (
 type File struct {
 	Path    string
 	Version content.Version
+	// Folder is set for a folder, whose Path ends in a slash. Only listings that compare folders include them.
+	Folder bool
 	// Absent is set if the path was looked up and does not exist.
 	Absent bool
 	// Original is the file's original path if an interrupted removal left it under a temporary name, or "".

@@ -192,7 +192,7 @@ func (a *applier) proveArrival(ctx context.Context, e *plan.Entry, pending plan.
 
 func (a *applier) copy(ctx context.Context, e *plan.Entry) error {
 	if e.Source.Kind == content.Link && a.rules.Links != plan.LinksKeep {
-		e.Skip()
+		a.rules.Skip(e)
 		return nil
 	}
 	return a.copier.copy(ctx, e)

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
+	"syscall"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -103,7 +105,16 @@ func (c *copier) copyLink(ctx context.Context, e *plan.Entry) error {
 	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
 		return err
 	}
-	if err := x.Local.PutLink(ctx, x.At(e.Path), e.Source.ETag, c.token(e.Path), e.Destination != nil); err != nil {
+	err := x.Local.PutLink(ctx, x.At(e.Path), e.Source.ETag, c.token(e.Path), e.Destination != nil)
+	if errors.Is(err, syscall.EPERM) || errors.Is(err, errors.ErrUnsupported) { // as on FAT and many SMB shares
+		if _, err := os.Stat(c.source.Name(e.Path)); err != nil && c.rules.DefaultLinks && e.Destination == nil {
+			e.Skip()
+			return nil
+		}
+		return errcode.Errorf(errcode.PathInvalid, "destination does not support symlinks; "+
+			"copy their targets with --links follow or follow-all, or leave them out with --links skip")
+	}
+	if err != nil {
 		noteWrite(e, err)
 		return err
 	}

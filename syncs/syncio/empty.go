@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 	"io/fs"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -14,10 +15,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Copy creates the source folders that are missing from the destination, if the sync copies empty folders. If prune is
-// set, it first removes the empty folders that exist only at the destination. It is called after all files are written,
-// and returns the folders that failed.
-func (f *Folders) Copy(ctx context.Context, prune bool) []plan.FolderError {
+// Copy creates the source folders that are missing from the destination, if the sync copies empty folders. If copied is
+// not nil, it first removes empty folders that exist only at the destination: those that copied yields and their
+// parents, or with --delete=all every one. It is called after all files are written, and returns the folders that failed.
+func (f *Folders) Copy(ctx context.Context, copied iter.Seq[string]) []plan.FolderError {
 	if !f.rules.EmptyDirs && !f.movesMarkers() {
 		return nil
 	}
@@ -25,6 +26,7 @@ func (f *Folders) Copy(ctx context.Context, prune bool) []plan.FolderError {
 	if f.movesMarkers() {
 		return f.copyMarkers(ctx)
 	}
+	prune := copied != nil
 	want := f.lister.listFolders(ctx, f.source.Tree, nil)
 	if len(want.folders) == 0 && !prune { // a move already removed the source
 		return want.folderErrs
@@ -32,7 +34,11 @@ func (f *Folders) Copy(ctx context.Context, prune bool) []plan.FolderError {
 	have := f.lister.listFolders(ctx, f.destination.Tree, func(folder string) bool { return !prune && !want.folders[folder] })
 	folderErrs := want.folderErrs
 	if prune && len(folderErrs) == 0 {
-		for _, folder := range slices.Backward(slices.Sorted(maps.Keys(have.folders))) {
+		removable := have.folders
+		if f.rules.Delete != plan.DeleteAll {
+			removable = foldersAbove(copied)
+		}
+		for _, folder := range slices.Backward(slices.Sorted(maps.Keys(removable))) {
 			if !want.folders[folder] && folder != "" && f.guard.check(ctx) == nil {
 				if err := f.removeIfEmpty(ctx, strings.TrimSuffix(folder, "/"), f.Waiting); backend.IsBusy(err) {
 					return []plan.FolderError{{Folder: folder, AtDestination: true, Err: backend.AsError(err)}}
@@ -102,7 +108,7 @@ func (f *Folders) createFolder(ctx context.Context, folder string, links map[str
 		if filetree.StopsRun(backend.AsError(err)) {
 			return err
 		}
-		return errcode.Errorf(errcode.Status, "server denied creating the folder; check the permissions")
+		return errcode.Errorf(errcode.Status, "server denied creating the folder; check the permissions, or pass --empty-dirs=false")
 	}
 	return nil
 }

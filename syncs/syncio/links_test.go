@@ -35,7 +35,7 @@ func (p *pair) followAll() {
 	p.to.expect(copies)
 
 	// What a run skips is not gone.
-	p.spec.Links = ""
+	p.spec.Links = plan.LinksSkip
 	p.run("broken=skipped", "file=skipped", "folder=skipped", "folder/b=skipped")
 	p.to.expect(copies)
 }
@@ -43,6 +43,7 @@ func (p *pair) followAll() {
 func TestLinksOnRealServers_Long(t *testing.T) {
 	speedtest.Long(t)
 	newPair(t, "vsftpd", "file").followAll()
+	newPair(t, "vsftpd", "file").followByDefault()
 	newPair(t, "vsftpd", "file").skipLinkToFolder()
 	newPair(t, "vsftpd", "ftp").avoidLoopsAndTheDestination()
 
@@ -55,6 +56,23 @@ func TestLinksOnRealServers_Long(t *testing.T) {
 	p.from.link("out", "../other/f")
 	p.from.link("outer", "../other")
 	p.run("d/f=new", "d/loop=skipped", "in=new", "out=skipped", "outer=skipped")
+}
+
+func TestLinksAreFollowedByDefault(t *testing.T) {
+	newPair(t, "file", "sftp").followByDefault()
+	newPair(t, "sftp", "file").followByDefault()
+}
+
+func (p *pair) followByDefault() {
+	p.from.put("d/f", "x")
+	p.from.beside("other").put("f", "y")
+	p.from.link("broken", "nothing")
+	p.from.link("d/loop", "..")
+	p.from.link("in", "d/f")
+	p.from.link("out", "../other/f")
+	p.from.link("outer", "../other")
+	p.run("broken=skipped", "d/f=new", "d/loop=skipped", "in=new", "out=path.invalid", "outer=path.invalid")
+	p.to.expect(map[string]string{"d/f": "x", "in": "x"})
 }
 
 func TestFollowAllAvoidsLoopsAndTheDestination(t *testing.T) {
@@ -98,6 +116,7 @@ func TestFilterDoesNotHideASkippedLinkToAFolder(t *testing.T) {
 }
 
 func (p *pair) skipLinkToFolder() {
+	p.spec.Links = plan.LinksSkip
 	p.spec.Filter.Include = []string{"*.csv"}
 	p.from.put("a.csv", "x")
 	p.from.beside("other").put("b.csv", "y")

@@ -22,6 +22,8 @@ type Lister struct {
 	Retry       retry.Policy
 	// FoundPartial, if not nil, is called for each partial file seen while listing the destination.
 	FoundPartial func(Partial)
+	// Folders makes ListSource and ListDestination also yield folders.
+	Folders bool
 
 	rules               *plan.Rules
 	policy              folderPolicy
@@ -64,6 +66,7 @@ func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[plan.Fil
 			}
 			return guarded(f)
 		})
+		ls.folders = l.Folders
 		flush := l.omitMarkers(ctx, ls)
 		err := ls.list(ctx)
 		if err == nil {
@@ -84,6 +87,7 @@ func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[plan.Fil
 func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[plan.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(plan.File) bool) {
 		ls := l.newListing(l.destination, after, yield)
+		ls.folders = l.Folders
 		if l.FoundPartial != nil {
 			ls.opts.Temporary = visitPartials("", l.FoundPartial)
 		}
@@ -148,6 +152,11 @@ func (l *Lister) newListing(x *filetree.Tree, after string, yield func(plan.File
 	if x == l.destination && l.rules.DeleteExcluded {
 		ls.filter = &filter.Selection{}
 	}
+	if x == l.source && l.rules.DefaultLinks && l.rules.Links == "" && !l.rules.Renames {
+		// A move follows no symlink, but must know which ones lead to data.
+		ls.opts.FollowLinks = true
+		ls.opts.Unfollowed = func(string) bool { return true }
+	}
 	return ls
 }
 
@@ -163,7 +172,7 @@ func (ls *listing) list(ctx context.Context) *errcode.Error {
 		}
 	}
 	for info, err := range ls.Lister.List(ctx, ls.Root, opts) {
-		f := plan.File{Path: info.Path, Version: ls.Version(info)}
+		f := plan.File{Path: info.Path, Version: ls.Version(info), Folder: info.Dir && err == nil}
 		if err != nil {
 			switch e := backend.AsError(err); {
 			case info.Path == "", filetree.StopsRun(e):

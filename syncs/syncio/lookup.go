@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"godwit/internal/abspath"
 	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
@@ -84,7 +85,13 @@ func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) 
 
 // lookUpPath returns what a listing would show for a path.
 func lookUpPath(ctx context.Context, x *filetree.Tree, name string) plan.File {
-	if x.Follow { // only a listing rejects symlinks that lead outside the folder
+	// Only a listing rejects symlinks that lead outside the folder, but it is slow. So by default, a server is asked for
+	// the named file, as by a download.
+	mustList := x.Follow && !x.OmitBroken
+	if x.Follow && x.Local != nil {
+		mustList = abspath.Resolve(x.Name(name)) != x.RealPath+"/"+name
+	}
+	if mustList {
 		for info, err := range x.ListOnly(ctx, []string{name}) {
 			if err != nil {
 				return plan.File{Path: name, Err: backend.AsError(err)}

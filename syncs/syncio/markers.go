@@ -46,7 +46,7 @@ func (l *Lister) omitMarkers(ctx context.Context, ls *listing) (flush func()) {
 				return false
 			}
 		}
-		if next.Err == nil && next.Version.Size == 0 {
+		if next.Err == nil && !next.Folder && next.Version.Size == 0 {
 			held = &next
 			return true
 		}

@@ -1,8 +1,10 @@
 package syncio_test
 
 import (
+	"iter"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -151,7 +153,7 @@ func TestEmptyFolders(t *testing.T) {
 		t.Run(ends[0]+" to "+ends[1], func(t *testing.T) {
 			t.Parallel()
 			p := newPair(t, ends[0], ends[1])
-			p.spec.EmptyDirs = true
+			p.spec.EmptyDirs = new(true)
 			p.spec.Filter.Exclude = []string{"cache/", "*.tmp"}
 			p.from.put("only/a.tmp", "x")
 			for _, folder := range []string{"a/b c", "cache"} {
@@ -160,7 +162,11 @@ func TestEmptyFolders(t *testing.T) {
 			copyFolders := func(prune bool, want map[string]bool) []plan.FolderError {
 				t.Helper()
 				p.run()
-				folderErrs := p.Folders(nil).Copy(t.Context(), prune)
+				var copied iter.Seq[string]
+				if prune {
+					copied = slices.Values([]string{"a/b c/"})
+				}
+				folderErrs := p.Folders(nil).Copy(t.Context(), copied)
 				for folder, exists := range want {
 					if info, err := os.Stat(filepath.Join(p.to.folder, folder)); (err == nil && info.IsDir()) != exists {
 						t.Errorf("the folder %s: %v, want it to exist: %v", folder, err, exists)

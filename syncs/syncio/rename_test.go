@@ -27,7 +27,7 @@ func newMove(t *testing.T, scheme string) *pair {
 	p := &pair{world: w, from: w.side(scheme, "from")}
 	p.to = p.from.beside("to")
 	template := request.Spec{Source: p.from.End, Destination: p.to.End, Direction: request.DirectionTo(p.to.Place)}
-	options := plan.Options{RemoveSource: true, RemoveSourceDirs: true, EmptyDirs: true}
+	options := plan.Options{RemoveSource: true, RemoveSourceDirs: true}
 	p.spec = plan.Spec{Name: "test", Template: template, Options: options, IfExists: request.IfExistsFail}
 	return p
 }
@@ -139,7 +139,8 @@ func TestLinksAreRenamedOnlyToFreeNames(t *testing.T) {
 		must(t, os.Symlink("a", p.from.folder+"/free"))
 		must(t, os.Symlink("../to/taken", p.from.folder+"/taken"))
 		link := p.from.lstat("free")
-		p.run("a=new", "free=new", "taken=skipped")
+		refusal := map[string]string{"file": "dest.exists", "sftp": "path.invalid"}[scheme]
+		p.run("a=new", "free=new", "taken="+refusal)
 		p.expectRenamed("free", link)
 		p.to.expect(map[string]string{"a": "1", "taken": "2"})
 	}

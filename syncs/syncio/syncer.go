@@ -71,10 +71,8 @@ func New(backends *backend.Resolver, spec *plan.Spec, rules *plan.Rules) (*Synce
 		s.header.Add(h.Name, h.Value)
 	}
 	opts := filetree.Options{SortFirst: rules.SortFirst, Connections: t.Connections}
-	sourceOpts := opts
-	sourceOpts.Follow = rules.Links.Follows()
-	sourceOpts.FollowOutside = rules.Links == plan.LinksFollowAll
-	sourceOpts.AnyIndex = rules.AnyIndex
+	sourceOpts := filetree.SourceOptions(rules)
+	sourceOpts.Connections = t.Connections
 	sourceOpts.Growing = t.MayGrow(t.Source.Place)
 	var err error
 	if s.source, err = newSide(backends, from, sourceOpts); err != nil {

@@ -198,7 +198,7 @@ func TestLinkThatBecameAFolderIsBlocked(t *testing.T) {
 
 func TestLinkModes(t *testing.T) {
 	for mode, want := range map[plan.LinkMode][]string{
-		"":               {"d/f=new", "d/loop=skipped", "file=skipped", "folder=skipped", "out=skipped"},
+		plan.LinksSkip:   {"d/f=new", "d/loop=skipped", "file=skipped", "folder=skipped", "out=skipped"},
 		plan.LinksKeep:   {"d/f=new", "d/loop=new", "file=new", "folder=new", "out=new"},
 		plan.LinksFollow: {"d/f=new", "d/loop=skipped", "file=new", "folder/f=new", "folder/loop=skipped", "out=skipped"},
 	} {

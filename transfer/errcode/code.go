@@ -222,7 +222,6 @@ const (
 	SyncSilent      Code = "sync.silent"
 
 	DestEmptied    Code = "sync.dest_emptied"
-	LinksSkipped   Code = "sync.links_skipped"
 	ListedExcluded Code = "sync.listed_excluded"
 	NotDeleted     Code = "sync.not_deleted"
 

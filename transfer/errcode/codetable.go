@@ -213,7 +213,6 @@ var codeTable = [...]Info{
 	{SyncSilent, Permanent, "TIMEOUT", exitFailed, 409, "Check that the source still receives files."},
 
 	{DestEmptied, Permanent, "UNKNOWN", exitFailed, 409, "Find out what removed the earlier copies."},
-	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Follow, keep or exclude symbolic links."},
 	{ListedExcluded, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Change the filter or the list."},
 	{NotDeleted, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. See 'godwit sync report NAME --only skipped'."},
 

@@ -17,7 +17,7 @@ func TestClashCheckSelectsAsTheRunDoes(t *testing.T) {
 		{
 			name:     "links that are skipped",
 			before:   "a/x=1 a/latest->x b/y=2 b/latest->y",
-			commands: "cp -r a/ b/ d",
+			commands: "cp -r a/ b/ d --links skip",
 			after:    "a/x=1 a/latest->x b/y=2 b/latest->y d/x=1 d/y=2",
 		},
 		{

@@ -18,7 +18,7 @@ func TestDifferentFolderCopiesHaveDifferentNames(t *testing.T) {
 	}
 	plain := nameOf("")
 	for options, wantSame := range map[string]bool{
-		"--exclude=y": false, "--max-size=1K": false, "--max-age=1h": false, "--links=skip": true, "--if-exists=skip": true,
+		"--exclude=y": false, "--max-size=1K": false, "--max-age=1h": false, "--links=skip": false, "--if-exists=skip": true,
 	} {
 		if name := nameOf(options); (name == plain) != wantSame {
 			t.Errorf("cp -r has the name %q, and with %s %q; want that they are equal: %t", plain, options, name, wantSame)

@@ -116,11 +116,10 @@ func TestMoveOfSymbolicLinks(t *testing.T) {
 			after:    "a/s/l->x b/x=1 b/s/",
 		},
 		{
-			name:     "left by a sync",
+			name:     "by a sync",
 			before:   "a/x=1 a/l->x",
 			commands: "sync a b --remove-source",
-			says:     "the source keeps its symbolic links",
-			after:    "a/l->x b/x=1",
+			after:    "a/ b/l->x b/x=1",
 		},
 		{
 			name:     "onto their target",

@@ -27,7 +27,7 @@ func TestMovesOfOtherTools(t *testing.T) {
 		{
 			name:     "empty folders are not created",
 			before:   "a/s/x=1 a/e/ b/",
-			commands: "sync a b --remove-source",
+			commands: "sync a b --remove-source --empty-dirs=false",
 			after:    "a/s/ a/e/ b/s/x=1",
 			peer:     "rclone move a b",
 		},

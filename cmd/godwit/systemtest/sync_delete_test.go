@@ -71,7 +71,7 @@ func TestDeleteBelowAFolderThatBecameALink(t *testing.T) {
 		w := newCopyWorld(t)
 		t.Chdir(speedtest.MemoryDir(t))
 		w.addState(t, []string{"a/photos/x=1", "a/photos.txt=2", "a/photos2/y=3", "a/z=4"})
-		command := strings.Fields("sync -q a b " + flag)
+		command := strings.Fields("sync -q a b --links skip " + flag)
 		w.godwit(t, 0, command...)
 		for _, err := range []error{os.Rename("a/photos", "disk"), os.Symlink("../disk", "a/photos"), os.RemoveAll("a/photos2")} {
 			if err != nil {

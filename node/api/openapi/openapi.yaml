@@ -3699,11 +3699,14 @@ components:
         destination:
           $ref: '#/components/schemas/Endpoint'
           description: Required. If the source is a file and this is a folder, its file of the same name is compared.
+        emptyDirs:
+          description: Compares empty folders too. The default is that of a sync.
+          type: boolean
         filter:
           $ref: '#/components/schemas/SyncFilter'
           description: For folders only.
         links:
-          description: 'KEEP compares the targets of symbolic links as texts. By default those of the source are skipped. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link, if that is inside the source. FOLLOW_ALL: Also copies targets outside the source. A local target must be in the same file root.'
+          description: 'KEEP compares the targets of symbolic links as texts. The default is that of a sync. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link, if that is inside the source. FOLLOW_ALL: Also copies targets outside the source. A local target must be in the same file root.'
           enum:
             - LINKS_UNSPECIFIED
             - SKIP
@@ -6863,7 +6866,7 @@ components:
           readOnly: true
           type: integer
         emptyDirs:
-          description: Creates the empty folders of the source at the destination.
+          description: Creates the empty folders of the source at the destination. If it is unset, they are created unless there is a filter, a done file or a recipient, or the destination is a bucket.
           type: boolean
         error:
           $ref: '#/components/schemas/Error'
@@ -6918,7 +6921,7 @@ components:
           format: int32
           type: integer
         links:
-          description: 'SKIP when unspecified. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link, if that is inside the source. FOLLOW_ALL: Also copies targets outside the source. A local target must be in the same file root.'
+          description: 'By default, links are kept between local folders. Elsewhere, those that stay inside the source are followed, broken and looping ones are skipped, and any other link fails. A move follows no link. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link, if that is inside the source. FOLLOW_ALL: Also copies targets outside the source. A local target must be in the same file root.'
           enum:
             - LINKS_UNSPECIFIED
             - SKIP

@@ -27,19 +27,15 @@ func ToComparison(m *pb.ComparePlacesRequest) (plan.Spec, *errcode.Error) {
 	spec, e := ToSelection(m.GetFilter(), m.GetConnections())
 	spec.SortFirst = m.GetSortFirst()
 	spec.AnyIndex = m.GetAnyIndex()
+	spec.EmptyDirs = m.EmptyDirs
+	if m.GetLinks() != pb.Sync_LINKS_UNSPECIFIED {
+		spec.Links = plan.LinkMode(m.GetLinks().String())
+	}
 	switch {
 	case m.GetContent():
 		spec.Compare = plan.CompareChecksum
 	case m.GetTrustTimes():
 		spec.Compare = plan.CompareVersion
-	}
-	switch m.GetLinks() {
-	case pb.Sync_KEEP:
-		spec.Links = plan.LinksKeep
-	case pb.Sync_FOLLOW:
-		spec.Links = plan.LinksFollow
-	case pb.Sync_FOLLOW_ALL:
-		spec.Links = plan.LinksFollowAll
 	}
 	return spec, e
 }

@@ -188,7 +188,6 @@ func syncSettings(spec *plan.Spec) *pb.Sync {
 	m := syncFields.Message(spec)
 	m.Name = namespace.Plain(spec.Name)
 	m.DryRun = spec.DryRun
-	m.Links = max(m.GetLinks(), pb.Sync_SKIP)
 	m.Filter.FileCount = int32(spec.ListedPaths())
 	m.Notifications = fromNotifications(spec.Notifications)
 	m.Template = fromTemplate(&spec.Template)

@@ -650,7 +650,7 @@ type ComparePlacesRequest struct {
 	Filter *SyncFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	// Reads both files, and relies on no checksum or time.
 	Content bool `protobuf:"varint,4,opt,name=content,proto3" json:"content,omitempty"`
-	// KEEP compares the targets of symbolic links as texts. By default those of the source are skipped.
+	// KEEP compares the targets of symbolic links as texts. The default is that of a sync.
 	Links Sync_Links `protobuf:"varint,5,opt,name=links,proto3,enum=godwit.v1.Sync_Links" json:"links,omitempty"`
 	// As in ListEntriesRequest.
 	SortFirst bool `protobuf:"varint,6,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`
@@ -664,7 +664,9 @@ type ComparePlacesRequest struct {
 	// As in ListEntriesRequest.
 	RetryUnavailable bool `protobuf:"varint,11,opt,name=retry_unavailable,json=retryUnavailable,proto3" json:"retry_unavailable,omitempty"`
 	// Files without a checksum are equal if their sizes and modification times are. By default they are read.
-	TrustTimes    bool `protobuf:"varint,12,opt,name=trust_times,json=trustTimes,proto3" json:"trust_times,omitempty"`
+	TrustTimes bool `protobuf:"varint,12,opt,name=trust_times,json=trustTimes,proto3" json:"trust_times,omitempty"`
+	// Compares empty folders too. The default is that of a sync.
+	EmptyDirs     *bool `protobuf:"varint,20,opt,name=empty_dirs,json=emptyDirs,proto3,oneof" json:"empty_dirs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -779,6 +781,13 @@ func (x *ComparePlacesRequest) GetRetryUnavailable() bool {
 func (x *ComparePlacesRequest) GetTrustTimes() bool {
 	if x != nil {
 		return x.TrustTimes
+	}
+	return false
+}
+
+func (x *ComparePlacesRequest) GetEmptyDirs() bool {
+	if x != nil && x.EmptyDirs != nil {
+		return *x.EmptyDirs
 	}
 	return false
 }
@@ -1347,7 +1356,7 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05other\x18\x03 \x01(\tR\x05other\"*\n" +
 	"\x14CompareNamesResponse\x12\x12\n" +
-	"\x04same\x18\x01 \x01(\bR\x04same\"\xcf\x03\n" +
+	"\x04same\x18\x01 \x01(\bR\x04same\"\x82\x04\n" +
 	"\x14ComparePlacesRequest\x12+\n" +
 	"\x06source\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x06source\x125\n" +
 	"\vdestination\x18\x02 \x01(\v2\x13.godwit.v1.EndpointR\vdestination\x12-\n" +
@@ -1363,7 +1372,10 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	" \x01(\bR\x06oneWay\x12+\n" +
 	"\x11retry_unavailable\x18\v \x01(\bR\x10retryUnavailable\x12\x1f\n" +
 	"\vtrust_times\x18\f \x01(\bR\n" +
-	"trustTimes\"\xd4\x01\n" +
+	"trustTimes\x12\"\n" +
+	"\n" +
+	"empty_dirs\x18\x14 \x01(\bH\x00R\temptyDirs\x88\x01\x01B\r\n" +
+	"\v_empty_dirs\"\xd4\x01\n" +
 	"\x15ComparePlacesResponse\x127\n" +
 	"\vdifferences\x18\x01 \x03(\v2\x15.godwit.v1.DifferenceR\vdifferences\x123\n" +
 	"\x06counts\x18\x02 \x01(\v2\x1b.godwit.v1.ComparisonCountsR\x06counts\x12-\n" +
@@ -1512,6 +1524,7 @@ func file_godwit_v1_place_proto_init() {
 	file_godwit_v1_place_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[2].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[3].OneofWrappers = []any{}
+	file_godwit_v1_place_proto_msgTypes[7].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[8].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[9].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[10].OneofWrappers = []any{}

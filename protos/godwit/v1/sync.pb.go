@@ -367,7 +367,8 @@ type Sync struct {
 	MaxDelete string `protobuf:"bytes,7,opt,name=max_delete,json=maxDelete,proto3" json:"max_delete,omitempty"`
 	// The URL of a folder on the destination's server that receives replaced and deleted files.
 	BackupDir string `protobuf:"bytes,8,opt,name=backup_dir,json=backupDir,proto3" json:"backup_dir,omitempty"`
-	// SKIP when unspecified.
+	// By default, links are kept between local folders. Elsewhere, those that stay inside the source are
+	// followed, broken and looping ones are skipped, and any other link fails. A move follows no link.
 	Links Sync_Links `protobuf:"varint,9,opt,name=links,proto3,enum=godwit.v1.Sync_Links" json:"links,omitempty"`
 	// Copies permission bits. Each end must be a local folder or on an SFTP server.
 	Perms bool `protobuf:"varint,10,opt,name=perms,proto3" json:"perms,omitempty"`
@@ -389,8 +390,9 @@ type Sync struct {
 	Notifications []*Notification `protobuf:"bytes,17,rep,name=notifications,proto3" json:"notifications,omitempty"`
 	// Keeps a file that is newer at the destination than at the source.
 	Update bool `protobuf:"varint,18,opt,name=update,proto3" json:"update,omitempty"`
-	// Creates the empty folders of the source at the destination.
-	EmptyDirs bool `protobuf:"varint,19,opt,name=empty_dirs,json=emptyDirs,proto3" json:"empty_dirs,omitempty"`
+	// Creates the empty folders of the source at the destination. If it is unset, they are created unless
+	// there is a filter, a done file or a recipient, or the destination is a bucket.
+	EmptyDirs *bool `protobuf:"varint,19,opt,name=empty_dirs,json=emptyDirs,proto3,oneof" json:"empty_dirs,omitempty"`
 	// Is appended to the names of replaced and deleted files, which are kept: in backup_dir, or else
 	// where they are. "{time}" stands for the start of the run.
 	BackupSuffix string `protobuf:"bytes,20,opt,name=backup_suffix,json=backupSuffix,proto3" json:"backup_suffix,omitempty"`
@@ -688,8 +690,8 @@ func (x *Sync) GetUpdate() bool {
 }
 
 func (x *Sync) GetEmptyDirs() bool {
-	if x != nil {
-		return x.EmptyDirs
+	if x != nil && x.EmptyDirs != nil {
+		return *x.EmptyDirs
 	}
 	return false
 }
@@ -3060,7 +3062,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc8\x1b\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xdc\x1b\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -3083,9 +3085,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\awebhook\x18\x0f \x01(\v2\x12.godwit.v1.WebhookR\awebhook\x12\x12\n" +
 	"\x04exec\x18\x10 \x01(\tR\x04exec\x12=\n" +
 	"\rnotifications\x18\x11 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x12\x16\n" +
-	"\x06update\x18\x12 \x01(\bR\x06update\x12\x1d\n" +
+	"\x06update\x18\x12 \x01(\bR\x06update\x12\"\n" +
 	"\n" +
-	"empty_dirs\x18\x13 \x01(\bR\temptyDirs\x12#\n" +
+	"empty_dirs\x18\x13 \x01(\bH\x00R\temptyDirs\x88\x01\x01\x12#\n" +
 	"\rbackup_suffix\x18\x14 \x01(\tR\fbackupSuffix\x12'\n" +
 	"\x0fdelete_excluded\x18\x15 \x01(\bR\x0edeleteExcluded\x12#\n" +
 	"\rignore_errors\x18\x16 \x01(\bR\fignoreErrors\x12#\n" +
@@ -3131,23 +3133,23 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"previewRun\x12\"\n" +
 	"\ronly_dry_runs\x18: \x01(\bR\vonlyDryRuns\x12 \n" +
 	"\vpredecessor\x18; \x01(\tR\vpredecessor\x127\n" +
-	"\x14predecessor_canceled\x18\xfa\x01 \x01(\bH\x00R\x13predecessorCanceled\x88\x01\x01\x12!\n" +
-	"\tnamespace\x18< \x01(\tH\x01R\tnamespace\x88\x01\x01\x12#\n" +
+	"\x14predecessor_canceled\x18\xfa\x01 \x01(\bH\x01R\x13predecessorCanceled\x88\x01\x01\x12!\n" +
+	"\tnamespace\x18< \x01(\tH\x02R\tnamespace\x88\x01\x01\x12#\n" +
 	"\rconfigured_by\x18= \x01(\tR\fconfiguredBy\x12\x1f\n" +
 	"\vapproved_by\x18> \x01(\tR\n" +
 	"approvedBy\x122\n" +
-	"\x12configured_by_user\x18\xb6\x02 \x01(\tH\x02R\x10configuredByUser\x88\x01\x01\x12.\n" +
-	"\x10approved_by_user\x18\xb7\x02 \x01(\tH\x03R\x0eapprovedByUser\x88\x01\x01\x12\x1d\n" +
-	"\aoverdue\x18? \x01(\bH\x04R\aoverdue\x88\x01\x01\x12\x1b\n" +
-	"\x06commit\x18@ \x01(\tH\x05R\x06commit\x88\x01\x01\x12\x1c\n" +
-	"\aone_off\x18A \x01(\bH\x06R\x06oneOff\x88\x01\x01\x12'\n" +
+	"\x12configured_by_user\x18\xb6\x02 \x01(\tH\x03R\x10configuredByUser\x88\x01\x01\x12.\n" +
+	"\x10approved_by_user\x18\xb7\x02 \x01(\tH\x04R\x0eapprovedByUser\x88\x01\x01\x12\x1d\n" +
+	"\aoverdue\x18? \x01(\bH\x05R\aoverdue\x88\x01\x01\x12\x1b\n" +
+	"\x06commit\x18@ \x01(\tH\x06R\x06commit\x88\x01\x01\x12\x1c\n" +
+	"\aone_off\x18A \x01(\bH\aR\x06oneOff\x88\x01\x01\x12'\n" +
 	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x12=\n" +
 	"\farrival_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\varrivalTime\x12\x1b\n" +
-	"\x06silent\x18] \x01(\bH\aR\x06silent\x88\x01\x01\x12.\n" +
+	"\x06silent\x18] \x01(\bH\bR\x06silent\x88\x01\x01\x12.\n" +
 	"\tattention\x18^ \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12J\n" +
 	"\x12attention_deadline\x18\xa9\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x11attentionDeadline\x12E\n" +
 	"\x10acknowledge_time\x18` \x01(\v2\x1a.google.protobuf.TimestampR\x0facknowledgeTime\x12\x1d\n" +
-	"\apartial\x18a \x01(\bH\bR\apartial\x88\x01\x01\x1a<\n" +
+	"\apartial\x18a \x01(\bH\tR\apartial\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -3180,7 +3182,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"\x06FOLLOW\x10\x03\x12\x0e\n" +
 	"\n" +
-	"FOLLOW_ALL\x10\x04B\x17\n" +
+	"FOLLOW_ALL\x10\x04B\r\n" +
+	"\v_empty_dirsB\x17\n" +
 	"\x15_predecessor_canceledB\f\n" +
 	"\n" +
 	"_namespaceB\x15\n" +

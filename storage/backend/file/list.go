@@ -36,17 +36,8 @@ func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.Li
 			if err := o.awaitReadable(ctx, filepath.Join(top, below)); err != nil {
 				return backend.AsError(err)
 			}
-			base := top
-			folder := below
-			if opts.FollowLinks && below != "" {
-				if target, inside := o.resolveLinks(filepath.Join(top, below)); inside {
-					base = target
-					folder = ""
-				}
-			}
-			err := o.readDir(ctx, base, folder, func(info fs.FileInfo, target string) error {
-				return add(describeEntry(info, target))
-			})
+			visit := func(info fs.FileInfo, target string) error { return add(describeEntry(info, target)) }
+			err := o.readDir(ctx, top, below, opts.FollowLinks, visit)
 			switch kind := storage.KindOf(err); {
 			case err == nil:
 				return nil
@@ -81,15 +72,17 @@ func (o *Backend) awaitReadable(ctx context.Context, path string) error {
 	return o.mounts.Await(ctx, path, false)
 }
 
-// linksBelow returns a resolver for the symlinks under top. A symlink that points outside top's root is treated as
-// broken.
+// linksBelow returns a resolver for the symlinks under top. A symlink that points outside top's root cannot be
+// followed.
 func (o *Backend) linksBelow(top string) *walk.Links {
 	return &walk.Links{
 		Stat: func(_ context.Context, path string) (backend.Info, error) {
-			target, inside := o.resolveLinks(filepath.Join(top, path))
-			info, err := os.Stat(target)
-			if !inside || err != nil {
+			info, err := os.Stat(filepath.Join(top, path))
+			if err != nil && !errors.Is(err, fs.ErrPermission) {
 				return backend.Info{}, errcode.Errorf(errcode.SourceMissing, "broken symlink")
+			}
+			if _, inside := o.resolveLinks(filepath.Join(top, path)); !inside || err != nil {
+				return backend.Info{}, errcode.Errorf(errcode.ListDenied, "symlink target is not accessible")
 			}
 			return describeEntry(info, ""), nil
 		},
@@ -133,15 +126,15 @@ func describeEntry(info fs.FileInfo, target string) backend.Info {
 const readDirBatch = 1024
 
 // readDir calls visit for each entry in a folder, in no particular order, and returns the first error from visit. The
-// folder's path is below, which is relative to the absolute path top and must not escape it. Symlinks are not followed;
-// their target is passed to visit.
-func (o *Backend) readDir(ctx context.Context, top, below string, visit func(info fs.FileInfo, target string) error) error {
+// folder's path is below, which is relative to the absolute path top and must not escape it unless follow is set.
+// Symlinks in the folder are not followed; their target is passed to visit.
+func (o *Backend) readDir(ctx context.Context, top, below string, follow bool, visit func(info fs.FileInfo, target string) error) error {
 	const op = "list"
 	name := filepath.Join(top, below)
 	if o.isExcluded(name) {
 		return o.fail(op, name, backend.ErrOutside)
 	}
-	dir, err := o.openListed(filepath.Clean(top), filepath.Clean(below))
+	dir, err := o.openListed(filepath.Clean(top), filepath.Clean(below), follow)
 	if err != nil {
 		return o.blameRoot(name, o.fail(op, name, err))
 	}
@@ -171,11 +164,16 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 
 // openListed opens a folder under top. Both paths must be clean. A path without symlinks cannot escape top or its root,
 // so it is opened with a single system call.
-func (o *Backend) openListed(top, below string) (*os.File, error) {
+func (o *Backend) openListed(top, below string, follow bool) (*os.File, error) {
 	inRoot := o.roots == nil || o.rootOf(top) != ""
 	if inRoot && filepath.IsLocal(below) {
 		if dir, err := openWithoutLinks(filepath.Join(top, below) + folderSuffix); err == nil {
 			return dir, nil
+		}
+	}
+	if follow && below != "." {
+		if target, inside := o.resolveLinks(filepath.Join(top, below)); inside {
+			return o.openListed(target, ".", false)
 		}
 	}
 	outer, err := o.openPath(top, false)

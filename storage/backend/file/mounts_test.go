@@ -43,7 +43,7 @@ func TestFaultOfTheRootDuringACall(t *testing.T) {
 		},
 		"remove a missing file": func(ctx context.Context, b *Backend) error { return b.Remove(ctx, at("new")) },
 		"read a folder": func(ctx context.Context, b *Backend) error {
-			return b.readDir(ctx, root, "", func(os.FileInfo, string) error { return nil })
+			return b.readDir(ctx, root, "", false, func(os.FileInfo, string) error { return nil })
 		},
 	}
 	if err := os.WriteFile(filepath.Join(root, "old"), nil, 0o600); err != nil {

@@ -26,7 +26,8 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	if err != nil {
 		return walk.Fail(err)
 	}
-	l := &lister{client: c, account: c.accountFor(at.Request(), u), top: pathOf(u), allLinks: opts.FollowLinks}
+	l := &lister{client: c, account: c.accountFor(at.Request(), u), top: pathOf(u), follows: opts.FollowLinks}
+	l.allLinks.Store(opts.FollowLinks && !opts.OmitBroken)
 	return walk.Tree{
 		ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 			if err := l.readDir(ctx, dir, add); err != nil {
@@ -55,8 +56,10 @@ type lister struct {
 	account account
 	// top is the listed folder.
 	top string
-	// allLinks is set if the listing must include broken symlinks.
-	allLinks bool
+	// follows is set if the listing follows symlinks.
+	follows bool
+	// allLinks is set if the listing must include broken symlinks, or needs the targets that MLSD omits.
+	allLinks atomic.Bool
 	// noMLSD is set if the server rejects MLSD despite advertising MLST.
 	noMLSD atomic.Bool
 }
@@ -108,7 +111,8 @@ const maxLinks = 1 << 20
 // temporarily missing.
 func (l *lister) sendMLSD(ctx context.Context, on *conn, add func(backend.Info) error) (int, error) {
 	omitted := map[string]backend.Info{}
-	if l.allLinks {
+	allLinks := l.allLinks.Load()
+	if allLinks {
 		err := l.sendLIST(ctx, on, parseLink, func(link backend.Info) error {
 			if len(omitted) == maxLinks {
 				return errcode.Errorf(errcode.ListFailed, "folder contains more than %d symlinks", maxLinks)
@@ -121,6 +125,11 @@ func (l *lister) sendMLSD(ctx context.Context, on *conn, add func(backend.Info) 
 		}
 	}
 	lines, err := l.transfer(ctx, on, "MLSD", "", parseMLSD, func(entry backend.Info) error {
+		if l.follows && entry.Link && entry.Target == "" && !allLinks {
+			l.allLinks.Store(true)
+			return &errcode.Error{Code: errcode.ListFailed, Message: "MLSD omits symlink targets", Err: walk.ErrChanged}
+		}
+		entry.Target = cmp.Or(entry.Target, omitted[entry.Path].Target)
 		delete(omitted, entry.Path)
 		return add(entry)
 	})

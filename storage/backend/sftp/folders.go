@@ -70,13 +70,19 @@ func (c *Client) RealPath(ctx context.Context, at backend.Location) (string, err
 	return c.Guard.RealPath(ctx, at, c.realPath)
 }
 
-func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved string, _ error) {
+func (c *Client) realPath(ctx context.Context, at backend.Location) (string, error) {
+	return c.resolve(ctx, at, packetRealpath, "")
+}
+
+// resolve sends a REALPATH or READLINK request for a path on at's server, or for at itself if name is "". It returns ""
+// if the server rejects it.
+func (c *Client) resolve(ctx context.Context, at backend.Location, request byte, name string) (resolved string, _ error) {
 	u, err := url.Parse(at.URL())
 	if err != nil {
 		return "", errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
-		in, err := r.wait(r.start(newPacket(packetRealpath, cmp.Or(pathOf(u), "."))), packetName)
+		in, err := r.wait(r.start(newPacket(request, cmp.Or(name, pathOf(u), "."))), packetName)
 		var count uint32
 		if err == nil && in.ReadUint32(&count) && count == 1 {
 			readString(&in, &resolved)

@@ -36,12 +36,27 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	}
 	to := c.accountFor(at.Request(), u)
 	readDir := func(ctx context.Context, dir string, add func(backend.Info) error) error {
-		if err := c.listOne(ctx, to, fileserver.Join(pathOf(u), dir), add); err != nil {
+		var links []backend.Info
+		err := c.listOne(ctx, to, fileserver.Join(pathOf(u), dir), func(entry backend.Info) error {
+			if entry.Link && opts.FollowLinks {
+				links = append(links, entry)
+				return nil
+			}
+			return add(entry)
+		})
+		if err != nil {
 			return network.Describe(ctx, refusedListing(err), u.Host)
+		}
+		// Only its target shows whether a broken symlink led to a file that was removed from the folder.
+		for _, link := range links {
+			link.Target, err = c.resolve(ctx, at, packetReadlink, fileserver.Join(pathOf(u), dir+link.Path))
+			if err := cmp.Or(err, add(link)); err != nil {
+				return err
+			}
 		}
 		return nil
 	}
-	links := fileserver.Links(at, c.describeAny, c.realPath)
+	links := fileserver.Links(at, c.describeAny, c.realTarget)
 	return walk.Tree{ReadDir: readDir, Links: links, Concurrency: listedAtATime}.List(ctx, opts)
 }
 
@@ -197,4 +212,17 @@ func (r caller) complete(dir string, entry *dirEntry) error {
 	}
 	entry.attributes = found
 	return nil
+}
+
+// realTarget is like realPath, but returns "" for a symlink if the server's REALPATH only makes paths absolute. The
+// listing then relies on the symlink's text to detect loops and targets outside the folder.
+func (c *Client) realTarget(ctx context.Context, at backend.Location) (string, error) {
+	resolved, err := c.realPath(ctx, at)
+	if err != nil || at.IsFolder() || path.Base(resolved) != path.Base(at.Path()) {
+		return resolved, err
+	}
+	if target, err := c.resolve(ctx, at, packetReadlink, resolved); target != "" || err != nil {
+		return "", err
+	}
+	return resolved, nil
 }

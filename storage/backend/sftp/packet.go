@@ -34,6 +34,7 @@ const (
 	packetRealpath = 16
 	packetStat     = 17
 	packetRename   = 18
+	packetReadlink = 19
 	packetStatus   = 101
 	packetHandle   = 102
 	packetData     = 103

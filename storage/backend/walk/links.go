@@ -26,51 +26,71 @@ func (w *walker) mayFollow(entry item) bool {
 // follow returns the target of a symlink in dir, under the symlink's name. If the symlink cannot be followed, it
 // returns the symlink itself.
 func (w *walker) follow(ctx context.Context, dir string, link item) (item, error) {
-	if w.opts.Unfollowed != nil && w.opts.Unfollowed(link.Path) {
-		return link, nil
-	}
 	target, err := w.Links.Stat(ctx, link.Path)
 	switch {
 	case concernsFolder(err):
+		link.Unfollowed = !backend.IsMissing(err)
 		return link, nil
 	case err != nil:
 		return link, err
 	}
-	if allowed, err := w.allowsTarget(ctx, dir, link, target.Dir); !allowed {
+	at, err := w.locate(ctx, dir, link, target.Dir)
+	if err != nil || at == loop {
 		return link, err
+	}
+	if at == outside || w.refuses(link.Path) {
+		link.Unfollowed = true
+		return link, nil
 	}
 	target.Path = link.Path
 	if target.Dir {
+		w.followed.Store(link.Path+"/", true)
 		return asFolder(item{Info: target}), nil
 	}
 	return item{Info: target}, nil
 }
 
-// allowsTarget reports whether a symlink may be followed: it must not form a loop or, unless that was requested, point
-// outside the listed folder. If the server does not reveal the target, only the server's own access rules apply, and
-// [walker.checkLoop] detects loops.
-func (w *walker) allowsTarget(ctx context.Context, dir string, link item, isFolder bool) (bool, error) {
+func (w *walker) refuses(path string) bool {
+	return w.opts.Unfollowed != nil && w.opts.Unfollowed(path)
+}
+
+// position is where a symlink leads.
+type position int
+
+const (
+	allowed position = iota
+	// outside is a target that the listing must not include.
+	outside
+	// loop is a folder that contains the symlink.
+	loop
+)
+
+// locate finds out where a symlink leads. If the server does not reveal the target, only the server's own access rules
+// apply, and [walker.checkLoop] detects loops.
+func (w *walker) locate(ctx context.Context, dir string, link item, isFolder bool) (position, error) {
 	if w.opts.FollowOutside && !isFolder && w.opts.Avoided == "" {
-		return true, nil
+		return allowed, nil
 	}
 	target, err := w.realTarget(ctx, dir, link)
 	if err != nil || target == "" {
-		return err == nil, err
+		return allowed, err
 	}
 	if avoided := w.opts.Avoided; avoided != "" && (contains(avoided, target) || contains(target, avoided)) {
-		return false, nil
+		return outside, nil
 	}
 	for passed := ""; ; {
 		folder, err := w.Links.RealPath(ctx, passed)
 		switch {
 		case err != nil:
-			return false, err
+			return outside, err
 		case folder == "":
-		case passed == "" && !w.opts.FollowOutside && !contains(folder, target), contains(target, folder):
-			return false, nil
+		case passed == "" && !w.opts.FollowOutside && !contains(folder, target):
+			return outside, nil
+		case contains(target, folder):
+			return loop, nil
 		}
 		if passed == dir || !isFolder {
-			return true, nil
+			return allowed, nil
 		}
 		next, _, _ := strings.Cut(dir[len(passed):], "/")
 		passed += next + "/"

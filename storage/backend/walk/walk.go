@@ -78,6 +78,9 @@ type walker struct {
 	ahead         *ahead
 	// skipping serializes calls to opts.Skip.
 	skipping sync.Mutex
+	// followed holds the folders that are, or are below, a followed symlink. Only their entries can be anywhere on the
+	// disk, so only those need the slow check by opts.Unfollowed.
+	followed sync.Map
 }
 
 // concurrency returns how many folders may be read at a time.
@@ -231,6 +234,7 @@ func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, 
 	links := sorter{limit: minSortMemory}
 	defer links.close()
 	var text []byte
+	_, belowLink := w.followed.Load(f.path)
 	err := w.ReadDir(ctx, f.path, func(info backend.Info) error {
 		if err := before(); err != nil {
 			return err
@@ -246,7 +250,12 @@ func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, 
 		entry := item{Info: info, Unsafe: !safeName(info.Path)}
 		entry.Path = f.path + info.Path
 		switch {
+		case belowLink && !info.Link && w.refuses(entry.Path):
+			return nil
 		case info.Dir:
+			if belowLink {
+				w.followed.Store(entry.Path+"/", true)
+			}
 			return add(asFolder(entry))
 		case w.mayFollow(entry) && (keep(entry) || keep(asFolder(entry))):
 			return links.add(entry)

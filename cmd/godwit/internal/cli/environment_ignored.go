@@ -15,12 +15,12 @@ const curlFlags = "url cookie data-raw data-binary compressed globoff insecure"
 // withoutVariable lists, by command, the flags that cannot be set from the environment. These flags existed on other
 // commands first, so existing scripts may set the variables without intending to affect the listed command.
 var withoutVariable = map[string]string{
-	"get":         selectionFlags + " dry-run sort-first slots webhook webhook-secret-file " + curlFlags,
-	"put":         "dry-run s3-header slots webhook webhook-secret-file",
+	"get":         selectionFlags + " dry-run links sort-first slots webhook webhook-secret-file " + curlFlags,
+	"put":         "dry-run empty-dirs links s3-header slots webhook webhook-secret-file",
 	"cp":          selectionFlags + " dry-run sort-first recursive backup-dir compare links perms slots webhook webhook-secret-file",
 	"mv":          "recursive webhook webhook-secret-file",
 	"rm":          "recursive glob retries",
-	"check":       "compare retries",
+	"check":       "compare empty-dirs retries",
 	"ls":          "digest retries",
 	"status":      "all-namespaces",
 	"sync":        "connections digest s3-header sort-first total-rate",

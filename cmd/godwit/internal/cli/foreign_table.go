@@ -49,19 +49,19 @@ var flagHints = []flagHint{
 	{"delete", "get put cp", "to delete all files in DST that are not in SRC, use 'godwit sync --delete=all'"},
 
 	// Folders.
-	{"a archive", "sync", "this flag is not needed for subfolders and modification times. Ownership is never copied. Add --empty-dirs unless DST is a bucket, " +
-		"--perms locally or with SFTP, and --links keep only if both folders are local"},
+	{"a archive", "sync", "this flag is not needed for subfolders, symlinks and modification times. Ownership is never copied. " +
+		"Add --perms locally or with SFTP"},
 	{"r recursive", "sync check", "this flag is not needed because subfolders are always included"},
 	{"r recursive", "put", "this flag is not needed because folders are uploaded with their subfolders if URL ends in a slash"},
 	{"R", "cp mv ls rm", "use --recursive"},
-	{"a archive", likeCp, "use --recursive; for symlinks and permissions between local folders, see 'godwit sync --help-all'"},
+	{"a archive", likeCp, "use --recursive; for permissions between local folders, see 'godwit sync --help-all'"},
 	{"t times", "sync", "this flag is not needed because modification times are preserved if the destination supports it"},
 	{"p preserve", likeCp, "to preserve permissions locally or over SFTP, use 'godwit sync --perms'"},
 	{"p", "sync", "use --perms if both folders are local or on SFTP, otherwise omit it"},
-	{"l", "sync", "use --links keep if both folders are local, otherwise omit it"},
+	{"l", "sync", "this flag is not needed because symlinks are kept between local folders"},
+	{"create-empty-src-dirs", "", "this flag is not needed because its behavior is the default"},
 	{"L copy-links follow-symlinks", "sync cp mv", "use --links follow-all if SRC is local or on SFTP or FTP, otherwise omit it"},
-	{"no-follow-symlinks skip-links", "sync", "this flag is not needed because its behavior is the default"},
-	{"create-empty-src-dirs", "", "use --empty-dirs unless DST is a bucket"},
+	{"no-follow-symlinks skip-links", "sync", "use --links skip"},
 	{"no-parent no-host-directories", "get", "this flag is not needed because only files under the URL are saved, directly in DEST"},
 	{"create-dirs mkpath", copying, "this flag is not needed because missing folders are created"},
 	{"A", "get", "for a user agent, use --header {User-Agent: NAME}; to select files, use 'godwit get -r --include PATTERN'"},

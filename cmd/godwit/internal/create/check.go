@@ -66,7 +66,8 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 		Content:     c.content,
 		TrustTimes:  c.sync.GetCompare() == pb.Sync_VERSION,
 		OneWay:      c.oneWay,
-		Links:       cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links),
+		Links:       c.linkMode(),
+		EmptyDirs:   c.emptyDirsOption(),
 		SortFirst:   c.sync.GetSortFirst(),
 		AnyIndex:    c.sync.GetAnyIndex(),
 		Connections: c.transfer.GetConnections(),
@@ -189,17 +190,6 @@ func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	)
 	if unequal != "" {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: unequal + "; " + equal})
-	}
-	// Report skipped symlinks unless the user explicitly asked to skip them. Like sync, fail if there was nothing else
-	// to compare, and warn otherwise. Unlike sync, check cannot remember that it already warned in an earlier run, so
-	// -q suppresses the warning.
-	links := int(n.GetSkippedLinks())
-	unasked := links > 0 && cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links) != pb.Sync_SKIP
-	if unasked && n.GetEqual() == 0 {
-		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "nothing was compared: " + equal, Advice: "Use --links to compare symlinks."})
-	}
-	if unasked && !c.Quiet.Quiet {
-		c.App.Warn("skipped " + cli.Counted(links, "symlink", "symlinks") + "; use --links to compare symlinks, or exclude them")
 	}
 	if !c.App.Structured() && !c.Quiet.Quiet {
 		fmt.Fprintln(c.App.Stderr, equal)

@@ -322,7 +322,7 @@ func (sf *sourceFinder) writtenPaths(ctx context.Context, s *session.Session, m 
 			Recursive:     true,
 			SortFirst:     m.GetSortFirst(),
 			AnyIndex:      m.GetAnyIndex(),
-			FollowLinks:   m.GetLinks() == pb.Sync_FOLLOW || m.GetLinks() == pb.Sync_FOLLOW_ALL,
+			FollowLinks:   rules.Links.Follows(),
 			FollowOutside: m.GetLinks() == pb.Sync_FOLLOW_ALL,
 		}
 		for entry, err := range sf.wildcards.candidates(ctx, s, listing) {

@@ -104,7 +104,8 @@ func (b *syncBuilder) settings() (m *pb.Sync, err error) {
 	m = proto.CloneOf(&b.sync)
 	m.IfExists = existsPolicy(b.ifExists)
 	m.Delete = cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, b.delete)
-	m.Links = cli.Enum[pb.Sync_Links](pb.Sync_Links_value, b.links)
+	m.Links = b.linkMode()
+	m.EmptyDirs = b.emptyDirsOption()
 	if m.Notifications, err = cli.ParseNotifications(b.notifyRun); err != nil {
 		return nil, err
 	}
@@ -112,6 +113,18 @@ func (b *syncBuilder) settings() (m *pb.Sync, err error) {
 		return nil, err
 	}
 	return m, nil
+}
+
+func (inv *invocation) linkMode() pb.Sync_Links {
+	return cli.Enum[pb.Sync_Links](pb.Sync_Links_value, inv.links)
+}
+
+// emptyDirsOption returns the value of --empty-dirs, or nil if the flag is not given.
+func (inv *invocation) emptyDirsOption() *bool {
+	if !inv.flagSet.Changed("empty-dirs") {
+		return nil
+	}
+	return &inv.emptyDirs
 }
 
 // addFolderSettings applies the flags that depend on the source and destination.

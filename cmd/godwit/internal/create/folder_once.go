@@ -15,7 +15,6 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
 	"godwit/syncs/plan"
-	"godwit/transfer/place"
 )
 
 // singleRun returns the one-off sync that get, cp or mv uses to copy a folder, or the files in it that match w. w may
@@ -40,18 +39,13 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 		want.Filter.Include = filter.Include
 		want.Filter.Exclude = append(want.Filter.Exclude, filter.Exclude...)
 	}
-	to := want.GetTemplate().GetDestination()
 	if b.moves {
 		if want.GetUpdate() && b.ifExists == "" {
 			return nil, cli.Usagef("mv --update requires --if-exists overwrite")
 		}
 		want.RemoveSource = true
 		want.RemoveSourceDirs = true
-		whole := proto.Size(want.GetFilter()) == 0
-		if whole && !b.flagSet.Changed("empty-dirs") && !place.SchemeOf(to.GetUrl()).HasBuckets() {
-			want.EmptyDirs = true
-		}
-		if whole && path.Base(source) == "." { // a filter keeps the folder itself from being removed
+		if proto.Size(want.GetFilter()) == 0 && path.Base(source) == "." { // a filter keeps the folder itself from being removed
 			want.Filter.Include = []string{"**"}
 		}
 	}

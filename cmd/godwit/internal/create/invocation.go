@@ -136,6 +136,7 @@ type options struct {
 	minSize, maxSize                    cli.Bytes
 	minAge, maxAge                      cli.Duration
 	links                               string
+	emptyDirs                           bool
 	delete, backupDir                   string
 	archiveDir                          string
 	webhook, webhookSecret              string

@@ -1,6 +1,7 @@
 package create
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -17,6 +18,9 @@ import (
 
 type putCommand struct {
 	*command
+	// folders holds the local folders among the sources, and outsideLinks their symlinks that are not uploaded.
+	folders      []*uploadFolder
+	outsideLinks []string
 }
 
 // NewPut returns the "put" command, which uploads files.
@@ -74,11 +78,23 @@ func (c *putCommand) run(ctx context.Context, args []string) error {
 	if last := len(args) - 1; last >= 0 {
 		args[last] = c.locator.expandHost(args[last])
 	}
+	if c.links == "keep" {
+		return cli.Usagef("symlinks can be preserved only between local folders; omit --links to follow them")
+	}
 	all, err := c.uploadsOf(args)
 	if err != nil {
 		return err
 	}
-	return c.Target.With(ctx, c.App, func(s *session.Session) error { return c.files.copy(ctx, s, uploads, all) })
+	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		to := all[0].to
+		err := c.files.copy(ctx, s, uploads, all)
+		for _, folder := range c.folders {
+			if err == nil {
+				err = folder.copyEmpty(ctx, s, to)
+			}
+		}
+		return cmp.Or(err, c.reportOutsideLinks())
+	})
 }
 
 // uploadsOf builds the uploads for the command-line arguments.
@@ -107,7 +123,7 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 		case err != nil:
 			return nil, err
 		case len(found) == 0:
-			return nil, cli.Usagef("no files to upload")
+			return nil, cmp.Or(c.reportOutsideLinks(), cli.Usagef("no files to upload"))
 		case !to.IsFolder():
 			return nil, cli.Usagef("URL must be a folder (end it with a slash) when uploading multiple files")
 		case len(found) > 1 && (forOne || slices.Contains(sources, standardStream)):

@@ -2,9 +2,6 @@ package create
 
 import (
 	"cmp"
-	"fmt"
-	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -95,39 +92,17 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 	if err != nil {
 		return nil, err
 	}
-	var found []uploadSource
-	if strings.Contains("/"+at+"/", "/../") { // WalkDir cleans paths lexically, which is wrong across symlinks
-		if at, err = abspath.Of(at); err != nil {
-			return nil, cli.Unreadable("the current folder", err)
-		}
-	}
-	err = filepath.WalkDir(strings.TrimSuffix(at, "/")+"/", func(file string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if entry.IsDir() {
-			if absolute, err := filepath.Abs(file); err == nil && absolute == dataFolder {
-				fmt.Fprintf(c.App.Stderr, "skipping %s: godwit data folder\n", cli.Printable(file))
-				return fs.SkipDir
-			}
-			return nil
-		}
-		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-			fmt.Fprintf(c.App.Stderr, "skipping %s: not a regular file\n", cli.Printable(file))
-			return nil
-		}
-		name, err := filepath.Rel(at, file)
-		found = append(found, uploadSource{file, path.Join(below, name)})
-		if len(found) > maxTargets {
-			return fs.SkipAll
-		}
-		return err
-	})
+	root, err := abspath.Of(at)
 	if err != nil {
+		return nil, cli.Unreadable("the current folder", err)
+	}
+	folder := &uploadFolder{putCommand: c, root: root, name: below, dataFolder: dataFolder}
+	c.folders = append(c.folders, folder)
+	if err := folder.walk("", nil); err != nil {
 		return nil, cli.Unreadable("SRC", err)
 	}
-	if len(found) > maxTargets {
+	if len(folder.found) > maxTargets {
 		return nil, errTooManyTargets()
 	}
-	return found, nil
+	return folder.found, nil
 }

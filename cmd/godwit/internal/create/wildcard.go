@@ -102,7 +102,8 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 		}
 		switch {
 		case entry.GetDir() || !selection.SelectsPath(name):
-		case entry.GetLink() && (m.links == "" || m.links == "skip"):
+		case entry.GetLink() && m.links == "skip":
+		case entry.GetLink() && (m.kind == rmCmd || !m.recursive) && m.links == "":
 			m.warnOfLink(name)
 		default:
 			matched = true

@@ -36,16 +36,15 @@ func RunSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) 
 	if err := r.checkSourceExists(ctx, s, want); err != nil {
 		return err
 	}
-	return runSync(ctx, r, s, want, false, nil)
+	return runSync(ctx, r, s, want, false)
 }
 
-func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, once bool, removed *pb.Sync) error {
+func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, once bool) error {
 	var hadWebhook []string
 	if hook := want.GetWebhook(); hook != nil && hook.GetSecret() == "" {
 		hadWebhook = syncsWithWebhook(ctx, s)
 	}
 	f := syncFollower{Runner: r, session: s, executes: true, once: once, rerunCommand: cli.SameCommand(r.App.Args)}
-	f.previous = removed
 	if want.GetTemplate().GetRetryFor().AsDuration() > 0 {
 		f.onRetrying = func(Result) {} // the progress display already shows the reason
 	}
@@ -86,7 +85,7 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 		return err
 	}
 	if want.GetDryRun() {
-		return runSync(ctx, r, s, want, true, nil)
+		return runSync(ctx, r, s, want, true)
 	}
 	// Remove any finished sync left by a previous command. Its saved state could hide a missing source, or make a deleted destination
 	// look like an unmounted disk. See sync_attention.txtar.
@@ -103,15 +102,14 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 			return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
 		})
 	}
-	return runSync(ctx, r, s, want, true, earlier)
+	return runSync(ctx, r, s, want, true)
 }
 
 // repeatsSeenWarning reports whether the user already dismissed the same warnings for an earlier sync. The server cannot check
 // this, because that sync has been deleted.
 func repeatsSeenWarning(m, earlier *pb.Sync) bool {
 	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
-	sameLinks := m.GetCounts().GetSkippedLinks() == earlier.GetCounts().GetSkippedLinks()
-	same := sameLinks && slices.Equal(m.GetWarnings(), earlier.GetWarnings())
+	same := slices.Equal(m.GetWarnings(), earlier.GetWarnings())
 	return bothCompleted && same && m.GetAttention() != nil && earlier.GetAcknowledgeTime() != nil
 }
 
@@ -223,9 +221,6 @@ type syncFollower struct {
 	listsFiles bool
 	// once is true if the sync and its report are deleted after the run completes.
 	once bool
-	// previous is the final state of the temporary sync from the last invocation of this command, or nil. That sync has
-	// since been deleted.
-	previous *pb.Sync
 	// onlyFailed is true if the run retries only the files that failed.
 	onlyFailed bool
 	// stopOnPause makes the command stop waiting if the user pauses the sync.
@@ -255,7 +250,9 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include the earlier run
 		last.RunTime = earlier[n-1].GetRunTime()
 	}
-	f.printRunWarnings(ctx, last)
+	for _, warning := range last.GetWarnings() {
+		f.App.Warn(warning)
+	}
 	if last.GetSilent() {
 		f.App.Warn("no new files received in the last " + cli.ShortDuration(last.GetExpectEvery().AsDuration()))
 	}

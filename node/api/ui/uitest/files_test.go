@@ -215,7 +215,7 @@ func TestSelectAllAndOpenALink(t *testing.T) {
 	p := visit(t, s, "#/files?to="+s.files)
 	p.fill("from", s.files+"/"+name+"/A ")
 	p.press("Open the source")
-	p.shows("#from", "symbolic link, not copied")
+	p.shows("#from", "symbolic link")
 	p.press("Select all")
 	p.shows(".bulk", "2 items selected")
 	p.press("Clear selection")

@@ -1777,6 +1777,7 @@ type SyncCursor struct {
 	FirstUnreadFolder   []byte                 `protobuf:"bytes,13,opt,name=first_unread_folder,json=firstUnreadFolder,proto3" json:"first_unread_folder,omitempty"`
 	ExcludedFiles       int64                  `protobuf:"varint,14,opt,name=excluded_files,json=excludedFiles,proto3" json:"excluded_files,omitempty"`
 	FirstExcludedFile   []byte                 `protobuf:"bytes,15,opt,name=first_excluded_file,json=firstExcludedFile,proto3" json:"first_excluded_file,omitempty"`
+	FoldersDiffer       bool                   `protobuf:"varint,23,opt,name=folders_differ,json=foldersDiffer,proto3" json:"folders_differ,omitempty"`
 	DroppedFolders      int64                  `protobuf:"varint,37,opt,name=dropped_folders,json=droppedFolders,proto3" json:"dropped_folders,omitempty"`
 	LeftProbe           []byte                 `protobuf:"bytes,45,opt,name=left_probe,json=leftProbe,proto3" json:"left_probe,omitempty"`
 	ForeignDeletions    int64                  `protobuf:"varint,160,opt,name=foreign_deletions,json=foreignDeletions,proto3" json:"foreign_deletions,omitempty"`
@@ -1915,6 +1916,13 @@ func (x *SyncCursor) GetFirstExcludedFile() []byte {
 	return nil
 }
 
+func (x *SyncCursor) GetFoldersDiffer() bool {
+	if x != nil {
+		return x.FoldersDiffer
+	}
+	return false
+}
+
 func (x *SyncCursor) GetDroppedFolders() int64 {
 	if x != nil {
 		return x.DroppedFolders
@@ -2040,7 +2048,7 @@ type SyncSpec struct {
 	Task             *TaskSpec              `protobuf:"bytes,24,opt,name=task,proto3" json:"task,omitempty"`
 	Notifications    []*Notification        `protobuf:"bytes,25,rep,name=notifications,proto3" json:"notifications,omitempty"`
 	Update           bool                   `protobuf:"varint,26,opt,name=update,proto3" json:"update,omitempty"`
-	EmptyDirs        bool                   `protobuf:"varint,27,opt,name=empty_dirs,json=emptyDirs,proto3" json:"empty_dirs,omitempty"`
+	EmptyDirs        *bool                  `protobuf:"varint,27,opt,name=empty_dirs,json=emptyDirs,proto3,oneof" json:"empty_dirs,omitempty"`
 	BackupSuffix     string                 `protobuf:"bytes,28,opt,name=backup_suffix,json=backupSuffix,proto3" json:"backup_suffix,omitempty"`
 	DeleteExcluded   bool                   `protobuf:"varint,29,opt,name=delete_excluded,json=deleteExcluded,proto3" json:"delete_excluded,omitempty"`
 	IgnoreErrors     bool                   `protobuf:"varint,30,opt,name=ignore_errors,json=ignoreErrors,proto3" json:"ignore_errors,omitempty"`
@@ -2284,8 +2292,8 @@ func (x *SyncSpec) GetUpdate() bool {
 }
 
 func (x *SyncSpec) GetEmptyDirs() bool {
-	if x != nil {
-		return x.EmptyDirs
+	if x != nil && x.EmptyDirs != nil {
+		return *x.EmptyDirs
 	}
 	return false
 }
@@ -2830,7 +2838,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
 	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12\x1f\n" +
 	"\vrepeated_by\x18n \x01(\x03R\n" +
-	"repeatedByJ\x04\b\x1d\x10\x1e\"\xe1\x05\n" +
+	"repeatedByJ\x04\b\x1d\x10\x1e\"\x88\x06\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2848,7 +2856,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x0eunread_folders\x18\f \x01(\x03R\runreadFolders\x12.\n" +
 	"\x13first_unread_folder\x18\r \x01(\fR\x11firstUnreadFolder\x12%\n" +
 	"\x0eexcluded_files\x18\x0e \x01(\x03R\rexcludedFiles\x12.\n" +
-	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\x12'\n" +
+	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\x12%\n" +
+	"\x0efolders_differ\x18\x17 \x01(\bR\rfoldersDiffer\x12'\n" +
 	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\x12\x1d\n" +
 	"\n" +
 	"left_probe\x18- \x01(\fR\tleftProbe\x12,\n" +
@@ -2859,7 +2868,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xc8\r\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xdc\r\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2891,9 +2900,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x04cron\x18\x17 \x01(\tR\x04cron\x12.\n" +
 	"\x04task\x18\x18 \x01(\v2\x1a.godwit.record.v1.TaskSpecR\x04task\x12D\n" +
 	"\rnotifications\x18\x19 \x03(\v2\x1e.godwit.record.v1.NotificationR\rnotifications\x12\x16\n" +
-	"\x06update\x18\x1a \x01(\bR\x06update\x12\x1d\n" +
+	"\x06update\x18\x1a \x01(\bR\x06update\x12\"\n" +
 	"\n" +
-	"empty_dirs\x18\x1b \x01(\bR\temptyDirs\x12#\n" +
+	"empty_dirs\x18\x1b \x01(\bH\x02R\temptyDirs\x88\x01\x01\x12#\n" +
 	"\rbackup_suffix\x18\x1c \x01(\tR\fbackupSuffix\x12'\n" +
 	"\x0fdelete_excluded\x18\x1d \x01(\bR\x0edeleteExcluded\x12#\n" +
 	"\rignore_errors\x18\x1e \x01(\bR\fignoreErrors\x12#\n" +
@@ -2904,7 +2913,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rremove_source\x18\" \x01(\bR\fremoveSource\x12\x1f\n" +
 	"\varchive_dir\x18# \x01(\tR\n" +
 	"archiveDir\x12'\n" +
-	"\rstable_for_ns\x18$ \x01(\x03H\x02R\vstableForNs\x88\x01\x01\x12,\n" +
+	"\rstable_for_ns\x18$ \x01(\x03H\x03R\vstableForNs\x88\x01\x01\x12,\n" +
 	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x12\x16\n" +
 	"\x06outbox\x18- \x01(\bR\x06outbox\x12\x1b\n" +
 	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12&\n" +
@@ -2916,7 +2925,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percentB\x10\n" +
+	"\x13_max_delete_percentB\r\n" +
+	"\v_empty_dirsB\x10\n" +
 	"\x0e_stable_for_nsJ\x04\bd\x10e\"\xc7\x04\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +

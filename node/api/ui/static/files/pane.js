@@ -278,7 +278,7 @@ export function refuseSecret(page, place) {
 
 // obstacleOf says why an entry cannot be selected.
 function obstacleOf({ error, rawPath, link, special }) {
-  return error?.message || (rawPath && 'name is not UTF-8') || (link && 'symbolic link, not copied') || (special && 'special file');
+  return error?.message || (rawPath && 'name is not UTF-8') || (link && 'symbolic link') || (special && 'special file');
 }
 
 // A listing does not say what a symbolic link leads to.

@@ -61,6 +61,7 @@ function copyRules(sync) {
     sync.update && 'A file that is newer at the destination is kept.',
     comparisons[sync.compare],
     sync.emptyDirs && 'Creates empty folders too.',
+    sync.emptyDirs === false && 'Leaves empty folders out.',
   ];
 }
 
