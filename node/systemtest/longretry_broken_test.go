@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"golang.org/x/net/webdav"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cluster/clustertest"
 	"godwit/node/nodetest"
@@ -352,7 +353,7 @@ func TestLongRetrySyncEndsDespiteABrokenFile(t *testing.T) {
 					Source:      &pb.Endpoint{Url: strings.Replace(url, "http", "webdav", 1) + "/"},
 					Destination: &pb.Endpoint{Url: "file://" + filepath.Join(n.root, "out") + "/"},
 				}
-				want := &pb.Sync{Name: "s", Template: template, RemoveSource: c.move}
+				want := &pb.Sync{Name: "s", Template: template, RemoveSource: c.move, StableFor: durationpb.New(0)}
 				if _, err := n.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: want, Run: true}); err != nil {
 					t.Fatal(err)
 				}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/internal/speedtest"
 	"godwit/node/nodetest"
@@ -27,6 +28,9 @@ func (a absence) checkTransfer(t *testing.T, size int) {
 	far.Url += "a.zip"
 	path := filepath.Join(n.root, "a.zip")
 	want := &pb.Transfer{Id: "a", Source: far, Destination: &pb.Endpoint{Url: "file://" + path}, RemoveSource: a.move}
+	if a.move {
+		want.StableFor = durationpb.New(0)
+	}
 	if !a.upload {
 		remote.put("a.zip", content)
 	} else if err := os.WriteFile(path, content, 0o600); err != nil {
