@@ -2,7 +2,7 @@
 # Runs a trial cluster on this machine, without Docker. It uses the program in $GODWIT,
 # ./godwit in this repository or the one on the PATH, and otherwise builds it.
 #
-#   deploy/local.sh up [--tls] [--nodes N]   start the nodes that are not running
+#   deploy/local.sh up [--tls] [--nodes N]   start the nodes that are not running; a larger N adds nodes
 #   deploy/local.sh status                   list nodes
 #   deploy/local.sh kill NODE                kill a node with SIGKILL, to watch the others take over
 #   deploy/local.sh stop [NODE]              shut down gracefully
@@ -46,7 +46,7 @@ find_program() {
 	fi
 }
 
-# load_settings reads the options of the first start.
+# load_settings reads the options of the cluster.
 load_settings() {
 	[[ -r $home/settings ]] || die "no cluster in $home; run 'deploy/local.sh up' first"
 	# shellcheck source=/dev/null
@@ -115,13 +115,13 @@ wait_for_cluster() {
 }
 
 up() {
-	local tls=0 nodes=3 i
+	local tls=0 nodes=0 want_tls=0 want_nodes=0 i
 	while (($# > 0)); do
 		case $1 in
-		--tls) tls=1 ;;
+		--tls) want_tls=1 ;;
 		--nodes)
 			[[ ${2:-} =~ ^([1-9]|1[0-9])$ ]] || die '--nodes must be between 1 and 19'
-			nodes=$2
+			want_nodes=$2
 			shift
 			;;
 		*) usage ;;
@@ -132,19 +132,22 @@ up() {
 	home=$(cd "$home" && pwd)
 	if [[ -r $home/settings ]]; then
 		load_settings
+		((tls || !want_tls)) || die "the cluster does not use TLS; run 'deploy/local.sh clean' first"
+		((want_nodes == 0 || want_nodes >= nodes)) || die "the cluster has $nodes nodes; for fewer, run 'deploy/local.sh clean' first"
 	else
 		find_program
 		mkdir -p "$home/state" "$home/files"
 		"$godwit" certs init "$home/certs" >/dev/null
-		if ((tls)); then
-			for i in $(seq "$nodes"); do
-				"$godwit" certs node "$home/certs" "n$i=127.0.0.1" >/dev/null
-			done
-			"$godwit" certs client "$home/certs" me >/dev/null
-		fi
-		printf 'tls=%d nodes=%d port=%d godwit=%q\n' "$tls" "$nodes" "$port" "$godwit" >"$home/settings"
-		client_environment >"$home/env"
+		tls=$want_tls
+		((want_nodes > 0)) || want_nodes=3
+		((!tls)) || "$godwit" certs client "$home/certs" me >/dev/null
 	fi
+	while ((nodes < want_nodes)); do
+		nodes=$((nodes + 1))
+		((!tls)) || "$godwit" certs node "$home/certs" "n$nodes=127.0.0.1" >/dev/null
+	done
+	printf 'tls=%d nodes=%d port=%d godwit=%q\n' "$tls" "$nodes" "$port" "$godwit" >"$home/settings"
+	client_environment >"$home/env"
 	for i in $(seq "$nodes"); do
 		pid "n$i" >/dev/null || start_node "$i"
 	done

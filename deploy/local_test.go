@@ -93,6 +93,17 @@ func startOrigin(t *testing.T, size int) (url string, content []byte) {
 	return origin.URL, content
 }
 
+func TestUpAddsNodes_Long(t *testing.T) {
+	speedtest.Long(t)
+	l := newLocal(t, buildForLocal(t))
+	l.run(t, "up", "--tls", "--nodes", "1")
+	l.run(t, "up", "--nodes", "2")
+	l.run(t, "up")
+	if nodes := l.call(t, "node ls"); strings.Count(nodes, "ALIVE") != 2 {
+		t.Errorf("want two nodes, got:\n%s", nodes)
+	}
+}
+
 // TestReadmeCluster_Long runs the commands of the README's section about a cluster.
 func TestReadmeCluster_Long(t *testing.T) {
 	speedtest.Long(t)
