@@ -67,11 +67,11 @@ func checkPolicy(s Spec) *errcode.Error {
 	switch s.Policy {
 	case AllFinished, AllSucceeded:
 		if s.Quorum != 0 {
-			return errcode.Invalid(errcode.Policy, "quorum", "quorum requires policy QUORUM")
+			return errcode.Invalid(errcode.Policy, "quorum", "quorum requires policy QUORUM (--policy quorum)")
 		}
 	case Quorum:
 		if s.Quorum < 1 || s.Quorum > MaxMembers {
-			return errcode.Invalid(errcode.Policy, "quorum", "policy QUORUM requires a quorum between 1 and 100000")
+			return errcode.Invalid(errcode.Policy, "quorum", "policy QUORUM requires a quorum between 1 and 100000 (--quorum N)")
 		}
 	default:
 		return errcode.Invalid(errcode.Policy, "policy", "policy must be ALL_FINISHED, ALL_SUCCEEDED or QUORUM")

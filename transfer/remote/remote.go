@@ -187,7 +187,7 @@ func (r *Remote) checkLogin() *errcode.Error {
 		problem = "secret cannot be used with unsigned requests"
 	case kind == KindPassword && r.User == "":
 		field = "user"
-		problem = "password requires a user name"
+		problem = "password requires a user name (--user)"
 	case r.User != "" && !scheme.HasProvider() && (scheme.IsStore() || kind == KindToken || strings.Contains(r.User, ":")):
 		field = "user"
 		problem = "user name must not contain a colon and cannot be used with S3, local folders or tokens"
@@ -202,7 +202,7 @@ func (r *Remote) checkLogin() *errcode.Error {
 		problem = place.HostKeyProblem(r.HostKey)
 	case r.Authorities != "" && (scheme.SSH || (scheme.IsStore() && r.S3.Endpoint == "")):
 		field = "caCertificates"
-		problem = "CA certificates require a TLS server; for an object store, set an endpoint"
+		problem = "CA certificates require a TLS server; for an object store, set an endpoint (--endpoint)"
 	default:
 		return nil
 	}

@@ -16,7 +16,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 	scheme := s.Server().Scheme()
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()
 	if !onlyLogin && s.Server().Network.Key != "" && s.Server().Network.Certificate == "" {
-		return errcode.Invalid(errcode.Network, "network", "private key requires a certificate, except for sftp:// URLs")
+		return errcode.Invalid(errcode.Network, "network", "private key requires a certificate (--cert), except for sftp:// URLs")
 	}
 	if !scheme.ServesFiles() {
 		return nil

@@ -50,7 +50,7 @@ func checkBodySource(s *Spec) *errcode.Error {
 	switch strings.ToUpper(s.Method) {
 	case "POST", "PUT", "PATCH":
 	default:
-		return errcode.Invalid(errcode.Body, "bodySource", "request body requires method POST, PUT or PATCH")
+		return errcode.Invalid(errcode.Body, "bodySource", "request body requires method POST, PUT or PATCH (--method)")
 	}
 	parsed, err := place.ParseStored(s.BodySource.URL(), "bodySource")
 	s.BodySource = parsed

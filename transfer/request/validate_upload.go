@@ -113,7 +113,7 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 	case o.Protocol == outgoing.ProtocolPut && method == http.MethodPost:
 		return errcode.Invalid(errcode.Method, "method", "protocol put cannot be used with method POST; use protocol post or auto")
 	case form && o.Protocol.Resumes():
-		return errcode.Invalid(errcode.Form, "upload.protocol", "form uploads require protocol put, post or auto")
+		return errcode.Invalid(errcode.Form, "upload.protocol", "form uploads require protocol put, post or auto (--protocol)")
 	case o.Protocol == outgoing.ProtocolAuto && (form || method != http.MethodPut):
 		o.Protocol = outgoing.ProtocolPost
 		if outgoing.Idempotent(method) {
@@ -184,7 +184,7 @@ func normalizePresigned(s *Spec) *errcode.Error {
 	given := len(p.PartURLs) > 0 || p.CompleteURL != "" || p.AbortURL != "" || p.ObjectURL != ""
 	switch {
 	case s.Outgoing.Protocol != outgoing.ProtocolS3 && given:
-		return errcode.Invalid(errcode.Presigned, field, "presigned URLs require protocol %s", outgoing.ProtocolS3)
+		return errcode.Invalid(errcode.Presigned, field, "presigned URLs require protocol %s (--protocol)", outgoing.ProtocolS3)
 	case s.Outgoing.Protocol != outgoing.ProtocolS3:
 		return nil
 	case p.CompleteURL == "":

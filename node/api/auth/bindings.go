@@ -37,7 +37,7 @@ func (r *Registry) CreateBinding(ctx context.Context, ns string, wanted *pb.Bind
 	case !r.cfg.HasIssuer(wanted.GetIssuer()):
 		return nil, errcode.Invalid(errcode.BindingInvalid, "issuer", "issuer not found in the node configuration")
 	case claims == "":
-		return nil, errcode.Invalid(errcode.BindingInvalid, "subject", "subject or group is required")
+		return nil, errcode.Invalid(errcode.BindingInvalid, "subject", "subject or group is required (--subject or --group)")
 	case max(len(wanted.GetSubject()), len(wanted.GetGroup())) > maxClaim || strings.ContainsFunc(claims, unicode.IsControl):
 		return nil, errcode.Invalid(errcode.BindingInvalid, "subject", "subject and group must be at most %d bytes and contain no control characters", maxClaim)
 	}

@@ -36,6 +36,7 @@ var withoutVariable = map[string]string{
 	"transfer resume": "detach then",
 	"transfer retry":  "detach then",
 	"transfer set":    "user",
+	"transfer watch":  "all",
 }
 
 // LookupFor returns a function like [App.Lookup] for the variables that apply to a command.

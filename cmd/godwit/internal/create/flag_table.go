@@ -766,7 +766,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     allCmds,
 				common: fileCmds | lsCmd,
 				needs:  []condition{folderOnServer},
-				usage:  "add a request header `'Name: value'` (repeatable)",
+				usage:  "add a request header `'Name: value'`, or those in @FILE (repeatable)",
 			},
 			{
 				name:  "digest",

@@ -30,6 +30,7 @@ type watchCommand struct {
 
 func newTransferWatch(a *cli.App) *cobra.Command {
 	w := &watchCommand{a: a, target: session.Target{Role: session.Works}}
+	var all bool
 	cmd := &cobra.Command{
 		Use:   "watch [ID...]",
 		Short: "Show progress until all transfers finish",
@@ -37,12 +38,16 @@ func newTransferWatch(a *cli.App) *cobra.Command {
 With -o json, each update is printed as one line on standard output. Transfers created with
 --while-attached run while you watch them.`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
+			if all && len(ids) > 0 {
+				return cli.Usagef("cannot use both transfer IDs and --all")
+			}
 			ctx, cancel := cli.WithTimeout(cmd.Context(), w.timeout)
 			defer cancel()
 			w.target.Quiet = w.quiet.Quiet
 			return w.target.With(ctx, a, func(s *session.Session) error { return w.run(ctx, s, ids) })
 		},
 	}
+	cmd.Flags().BoolVar(&all, "all", false, "watch all unfinished transfers, as without IDs")
 	cmd.Flags().Var(cli.TimeoutValue(&w.timeout), "timeout", "stop watching and exit with code 10 after this long, such as 10m")
 	w.target.Add(cmd)
 	w.quiet.Add(cmd.Flags())

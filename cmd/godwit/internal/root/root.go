@@ -42,7 +42,10 @@ run it again to resume. With --detach, transfers continue in the background.`,
 			if err := a.CheckLookalikes(cmd, false); err != nil {
 				return err
 			}
-			return cli.FromEnvironment(cmd.Flags(), a.LookupFor(cmd))
+			if err := cli.FromEnvironment(cmd.Flags(), a.LookupFor(cmd)); err != nil {
+				return err
+			}
+			return a.ReadHeaderFiles(cmd.Flags())
 		},
 		Args: cobra.ArbitraryArgs,
 	}
