@@ -42,7 +42,7 @@ type taskActor struct {
 	stop     context.CancelFunc // cancels the running attempt
 	closed   bool               // further attempts are left to the next owner (handoff.go)
 	stopping bool               // the running attempt must stop too
-	awaited  chan struct{}      // the semaphore that the task is waiting for, or nil
+	awaited  *target            // the target that the task is waiting for, or nil
 }
 
 // taskDue signals that the next attempt may start.

@@ -9,7 +9,6 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
-	"sync"
 	"time"
 
 	"godwit/actors/internal/base/entity"
@@ -43,7 +42,7 @@ type Deliverer struct {
 	// HostRules returns the current per-host limits. It must not block.
 	HostRules func() *hostlimit.Rules
 
-	semaphores sync.Map // keyed by host or command, and limit
+	limiter limiter
 }
 
 // Intake creates the transfers that tasks submit.

@@ -114,12 +114,14 @@ func TestConcurrentAttemptsAreLimited(t *testing.T) {
 		s.Notifications = []request.Notification{{Channel: "ops", Success: "done"}}
 	}
 	limits := map[string]int{
-		"https://a.example/": 8, "https://a.example:8443/": 8, "https://raised.example/": 10, "https://lowered.example/": 4,
-		"https://rate.example/": 8, "https://channel.example/ops": 8, "limited": 2, "unlimited": tasks,
+		// One receiver gets all permits of its host but one.
+		"https://a.example/": 7, "https://a.example:8443/": 7, "https://raised.example/": 9, "https://lowered.example/": 3,
+		"https://single.example/": 1, "https://rate.example/": 7, "https://channel.example/ops": 7, "limited": 2, "unlimited": tasks,
 	}
 	s := newSlowTargets()
 	rules, err := hostlimit.NewRules(hostlimit.Limits{Connections: 64}, map[string]hostlimit.Limits{
 		"raised.example": {Connections: 10}, "lowered.example": {Connections: 4}, "rate.example": {RequestRate: 1},
+		"single.example": {Connections: 1},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -144,6 +146,34 @@ func TestConcurrentAttemptsAreLimited(t *testing.T) {
 			s.want(c, target, tasks, limit)
 		}
 	}, s.install)
+}
+
+func TestHungReceiverDoesNotDelayItsNeighbor(t *testing.T) {
+	t.Parallel()
+	const hung, healthy = "https://a.example/hung", "https://a.example/healthy"
+	s := newSlowTargets()
+	systemtest.InNodes(t, 1, 1, func(c *systemtest.Cluster, _ *systemtest.Receiver) {
+		for i := range 600 {
+			c.Completion(fmt.Sprint("hung", i), hook(fmt.Sprint(hung, "?event=", i)))
+			c.Enable(fmt.Sprint("hung", i))
+		}
+		for _, group := range []string{"before-the-timeout", "after-the-timeout"} {
+			c.Completion(group, hook(healthy))
+			c.Enable(group)
+			systemtest.Settle(time.Second)
+			wantAttempts(c, []string{c.TaskOf(group)}, task.PhaseSucceeded, 1)
+			systemtest.Settle(attemptTime)
+		}
+	}, func(cfg *actors.Config) {
+		s.install(cfg)
+		cfg.TaskActions.Deliver = func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
+			if d.URL == healthy {
+				return webhook.Answer{Status: 200}, nil
+			}
+			s.attempt(ctx, hung)
+			return webhook.Answer{}, errcode.Errorf(errcode.Timeout, "no response")
+		}
+	})
 }
 
 func TestWaitingTasksCanBeCanceledAndRedelivered(t *testing.T) {
@@ -195,6 +225,9 @@ func TestGroupWithWaitingCommandCanBeCanceled(t *testing.T) {
 		wantAttempts(c, commands[2:3], task.PhaseDeadLetter, 0)
 		wantAttempts(c, append(hooks, commands[0], commands[3]), task.PhaseSucceeded, 1)
 		s.want(c, "limited", 3, 2)
+		if _, _, err := c.Any(0).RecreateCompletion(c.Context(), completion.Spec{ID: "command2", Policy: completion.AllFinished}); err != nil {
+			c.Errorf("replacing the canceled group: %v", err)
+		}
 	}, s.install)
 }
 
@@ -269,13 +302,13 @@ func TestRaisedLimitAppliesToWaitingTasks(t *testing.T) {
 	t.Parallel()
 	s := newSlowTargets()
 	systemtest.InNodes(t, 1, 1, func(c *systemtest.Cluster, _ *systemtest.Receiver) {
-		ids := startTasks(c, "g", 28, hook("https://a.example/"))
+		ids := startTasks(c, "g", 26, hook("https://a.example/"))
 		rules, err := hostlimit.NewRules(hostlimit.Limits{}, map[string]hostlimit.Limits{"a.example": {Connections: 20}})
 		if err != nil {
 			c.Fatal(err)
 		}
 		s.rules.Store(rules)
 		systemtest.Settle(attemptTime)
-		wantAttempts(c, ids[8:], task.PhaseRunning, 1)
+		wantAttempts(c, ids[7:], task.PhaseRunning, 1)
 	}, s.install)
 }
