@@ -98,7 +98,7 @@ func newSystem(cfg Config) *System {
 		Warnings:         cfg.Warnings,
 		Timeout:          cfg.RouteTimeout,
 	})
-	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, cfg.Rollbacks, rules.CheckTask, cfg.RouteTimeout)
+	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, rules.CheckTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
 	s.explainer = &explain.Explainer{
 		Node:      cfg.Node,
@@ -144,13 +144,14 @@ func newSystem(cfg Config) *System {
 	}
 	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules}
 	s.hub = watch.New(watch.Config{
-		Node:    cfg.Node,
-		Alone:   cfg.Peers == nil,
-		Cluster: s.router,
-		Lister:  s.lists,
-		Stores:  stores,
-		Readers: s.readers,
-		Sealer:  cfg.Sealer,
+		Node:         cfg.Node,
+		Alone:        cfg.Peers == nil,
+		Cluster:      s.router,
+		Lister:       s.lists,
+		Stores:       stores,
+		CheckContent: s.inspector.CheckContent,
+		Readers:      s.readers,
+		Sealer:       cfg.Sealer,
 	})
 	s.owners.Updated = s.hub.OwnersChanged
 	s.sharing = watch.NewSharing(watch.SharingConfig{

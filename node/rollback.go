@@ -28,7 +28,7 @@ func (n *Node) onRollback(key string) {
 }
 
 // recordRollback persists the fact that the state store was rolled back. It runs before the node reloads its shards, so
-// that no completion group fires without a warning about the rollback.
+// that no completion group fires although it may have lost a member.
 func (n *Node) recordRollback(key string) {
 	// Estimate when the rollback happened. If it affected this node's lease, use the lease's last renewal, since the
 	// node may have been idle or stopped since then. For any other record use the current time, because its rollback is

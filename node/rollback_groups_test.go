@@ -12,13 +12,14 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/client"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/errcode"
 )
 
-func TestRollbackMarksOnlyOpenGroups(t *testing.T) {
+func TestRollbackFailsOnlyOpenGroups(t *testing.T) {
 	for _, how := range []string{"running", "stopped", "failing writes"} {
 		t.Run(how, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
@@ -32,14 +33,14 @@ func TestRollbackMarksOnlyOpenGroups(t *testing.T) {
 					}
 					time.Sleep(5 * time.Second)
 				}
-				wantInStatus := func(when string, want ...string) {
+				wantInStatus := func(when string, warns bool, want ...string) {
 					var got []string
 					for g, err := range c.ListCompletionGroups(s.Context(), &pb.ListCompletionGroupsRequest{NeedsAttention: true}) {
 						s.Check(err)
 						got = append(got, g.GetId())
 					}
 					warnings := slices.Collect(maps.Keys(s.Nodes[ip].warnings.get()))
-					if !slices.Equal(got, want) || slices.Contains(warnings, warnRollback) != (want != nil) {
+					if !slices.Equal(got, want) || slices.Contains(warnings, warnRollback) != warns {
 						s.Errorf("%s: groups %q and warnings %q, want groups %q", when, got, warnings, want)
 					}
 				}
@@ -47,7 +48,7 @@ func TestRollbackMarksOnlyOpenGroups(t *testing.T) {
 				create("open", false)
 				earlier := s.Store.Snapshot("state/")
 				create("lost", false)
-				wantInStatus("before the rollback")
+				wantInStatus("before the rollback", false)
 				if how == "stopped" {
 					s.Kills[ip]()
 				}
@@ -60,18 +61,24 @@ func TestRollbackMarksOnlyOpenGroups(t *testing.T) {
 					c = s.Client(s.Start(ip, sameFolder))
 				}
 				create("later", true)
-				s.Check(errorOnly(c.EnableCompletionGroup(s.Context(), "open")))
-				wantInStatus("after the rollback", "open")
+				for id, want := range map[string]errcode.Code{"closed": "", "later": "", "open": errcode.Members} {
+					g, err := c.EnableCompletionGroup(s.Context(), id)
+					s.Check(err)
+					if (g.GetStatus() == pb.CompletionGroup_DONE) != (want == "") || g.GetError().GetCode() != string(want) {
+						s.Errorf("got %v, want the error %q", g, want)
+					}
+				}
+				wantInStatus("after the rollback", true, "open")
 
 				s.Kills[ip]()
 				time.Sleep(23 * time.Hour)
 				c = s.Client(s.Start(ip, expectingRollbacks(s.TempDir())))
-				wantInStatus("with a new data folder", "open")
+				wantInStatus("with a new data folder", true, "open")
 				s.Kills[ip]()
 				time.Sleep(59 * time.Minute)
 				c = s.Client(s.Start(ip, expectingRollbacks(s.TempDir())))
 				time.Sleep(time.Minute)
-				wantInStatus("after a day")
+				wantInStatus("after a day", false, "open")
 			})
 		})
 	}
@@ -88,7 +95,7 @@ func (s *simulation) refuseClusterWrites(d time.Duration) {
 	})
 }
 
-func TestRetryInheritsRollbackWarning(t *testing.T) {
+func TestGroupCannotBeRetriedAfterRollback(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		c := s.Client(s.Start("10.0.0.1", expectingRollbacks(s.TempDir())))
 		origin, err := s.Servers.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "content") }))
@@ -107,19 +114,19 @@ func TestRetryInheritsRollbackWarning(t *testing.T) {
 		time.Sleep(time.Minute)
 		createFailing("later")
 
-		for id, want := range map[string]bool{"open": true, "later": false} {
+		for id, want := range map[string]errcode.Code{"open": errcode.State, "later": ""} {
 			s.Check(errorOnly(c.EnableCompletionGroup(s.Context(), id)))
-			for range 2 {
-				time.Sleep(time.Minute)
-				next, err := c.RetryCompletionGroup(s.Context(), id)
-				s.Check(err)
-				id = next.GetId()
-				next, err = c.CompletionGroup(s.Context(), id)
-				s.Check(err)
-				if got := next.GetAttention().GetCode() == string(errcode.Members); got != want {
-					s.Errorf("%s: attention is %v, want a rollback warning: %t", id, next.GetAttention(), want)
-				}
+			time.Sleep(time.Minute)
+			if _, err := c.RetryCompletionGroup(s.Context(), id); client.CodeOf(err) != string(want) {
+				s.Errorf("retry of %s: got %v, want the error %q", id, err, want)
 			}
+		}
+
+		again, err := c.CreateCompletionGroupAgain(s.Context(), &pb.CompletionGroup{Id: "open"})
+		s.Check(err)
+		again, err = c.EnableCompletionGroup(s.Context(), again.GetId())
+		if err != nil || again.GetStatus() != pb.CompletionGroup_DONE {
+			s.Errorf("the group that replaced the failed one is %v, %v", again, err)
 		}
 	})
 }

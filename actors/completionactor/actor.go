@@ -139,9 +139,19 @@ func (a *aggregator) OnRequest(ctx actor.Context, r *message.EntityRequest, to *
 
 // apply passes an event to the state machine and queues the resulting effects.
 func (a *aggregator) apply(ev completion.Event) *errcode.Error {
-	state, effects, err := completion.Apply(a.state, ev, completion.Context{Now: time.Now()})
+	state, effects, err := completion.Apply(a.state, ev, completion.Context{Now: time.Now(), TracksRollbacks: a.cfg.Records.Rollbacks != nil})
 	a.state = state
 	a.queueEffects(effects)
+	return err
+}
+
+// applyFirst is like apply, but puts the effects at the front of the queue, so that the new state is persisted before
+// any waiting response is sent.
+func (a *aggregator) applyFirst(ev completion.Event) *errcode.Error {
+	later := a.Pending
+	a.Pending = nil
+	err := a.apply(ev)
+	a.Queue(later...)
 	return err
 }
 
@@ -184,6 +194,8 @@ func (a *aggregator) Execute(ctx actor.Context, effect any) {
 		a.startMembers(ctx, e.IDs)
 	case completion.CancelMembers:
 		a.cancelMembers(ctx, e.IDs)
+	case completion.CheckRollbacks:
+		a.checkRollbacks(ctx)
 	case completion.CreateTask:
 		a.cfg.Reached(groups.PointGroupDecided)
 		a.submitTask(ctx, e.ID, e.Spec, completion.TaskCreated{})
@@ -234,6 +246,8 @@ func (a *aggregator) OnResult(ctx actor.Context, msg any) {
 		a.onMembersFound(ctx, msg)
 	case *cancellation:
 		a.finishCancellation(msg)
+	case *completion.RollbacksChecked:
+		_ = a.applyFirst(*msg) // never fails
 	case *adoptionEnded:
 		a.adopting = false
 	case *checkAgain:

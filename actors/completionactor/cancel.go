@@ -37,16 +37,12 @@ func (a *aggregator) findTask(ctx actor.Context, c *cancellation) {
 	})
 }
 
-// finishCancellation cancels the group once it is known whether its task exists. It puts the resulting write at the
-// front of the queue, so that the cancellation is persisted before any waiting response is sent.
+// finishCancellation cancels the group once it is known whether its task exists.
 func (a *aggregator) finishCancellation(c *cancellation) {
 	if !a.exists {
 		c.err = completionNotFound(a.At.ID)
 	}
 	if c.err == nil {
-		later := a.Pending
-		a.Pending = nil
-		c.err = a.apply(completion.Cancel{TaskExists: c.taskExists})
-		a.Queue(later...)
+		c.err = a.applyFirst(completion.Cancel{TaskExists: c.taskExists})
 	}
 }

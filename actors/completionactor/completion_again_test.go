@@ -116,12 +116,14 @@ func TestCompletionAgainWithUndeliveredEvent(t *testing.T) {
 		deliveries    int
 		phase         task.Phase
 	}{
-		"receiver is back":       {second: down, calls: 1, replaced: true, deliveries: 3, phase: task.PhaseSucceeded},
-		"receiver is still down": {second: down, later: down, calls: 12, deliveries: 14, phase: task.PhasePending},
-		"receiver asked to wait": {second: busy, calls: 1, deliveries: 2, phase: task.PhasePending},
-		"receiver is gone now":   {second: down, later: gone, calls: 1, deliveries: 3, phase: task.PhaseDeadLetter},
-		"task was abandoned":     {second: gone, calls: 1, replaced: true, deliveries: 2, phase: task.PhaseDeadLetter},
-		"task succeeded":         {calls: 1, replaced: true, deliveries: 2, phase: task.PhaseSucceeded},
+		"receiver is back":              {second: down, calls: 1, replaced: true, deliveries: 3, phase: task.PhaseSucceeded},
+		"receiver is still down":        {second: down, later: down, calls: 12, deliveries: 14, phase: task.PhasePending},
+		"receiver asked to wait":        {second: busy, calls: 1, deliveries: 2, phase: task.PhasePending},
+		"receiver is gone now":          {second: down, later: gone, calls: 1, deliveries: 3, phase: task.PhaseDeadLetter},
+		"dead letter, receiver is back": {second: gone, calls: 1, replaced: true, deliveries: 3, phase: task.PhaseSucceeded},
+		"dead letter, receiver is down": {second: gone, later: down, calls: 3, deliveries: 5, phase: task.PhaseDeadLetter},
+		"dead letter, receiver is gone": {second: gone, later: gone, calls: 3, deliveries: 5, phase: task.PhaseDeadLetter},
+		"task succeeded":                {calls: 1, replaced: true, deliveries: 2, phase: task.PhaseSucceeded},
 	} {
 		t.Run(name, func(t *testing.T) {
 			systemtest.InThreeNodes(t, 1, func(c *systemtest.Cluster, r *systemtest.Receiver) {
@@ -140,7 +142,7 @@ func TestCompletionAgainWithUndeliveredEvent(t *testing.T) {
 					if replaced != test.replaced || (!replaced && systemtest.CodeOf(err) != errcode.State) {
 						t.Fatalf("replaced: %t, %v", replaced, err)
 					}
-					if explained := strings.Contains(fmt.Sprint(err), "another attempt"); explained != (test.later == down) {
+					if explained := strings.Contains(fmt.Sprint(err), "another attempt"); explained != (test.later != nil) {
 						t.Errorf("got %v", err)
 					}
 				}
@@ -153,6 +155,32 @@ func TestCompletionAgainWithUndeliveredEvent(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestCompletionAgainKeepsCanceledTask checks that a canceled task is neither sent nor lost until it is removed.
+func TestCompletionAgainKeepsCanceledTask(t *testing.T) {
+	t.Parallel()
+	systemtest.InThreeNodes(t, 1, func(c *systemtest.Cluster, r *systemtest.Receiver) {
+		r.Answer = func(int) (webhook.Answer, error) {
+			return webhook.Answer{Status: 503}, &errcode.Error{Code: errcode.WebhookStatus, Status: 503}
+		}
+		c.Fired("g", 1)
+		systemtest.Settle(time.Minute)
+		id := c.TaskOf("g")
+		if _, err := c.Any(0).CancelTask(c.Context(), id); err != nil {
+			t.Fatal(err)
+		}
+		c.WantCompletion("g", completion.PhaseFailed)
+		_, _, err := c.Any(1).RecreateCompletion(c.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished})
+		c.Code(err, errcode.State)
+		if err := c.Any(2).DeleteTask(c.Context(), id); err != nil {
+			t.Fatal(err)
+		}
+		replacePlain(c, "g")
+		if got := len(r.IDs()); got != 2 {
+			t.Errorf("%d deliveries, want the 2 before the cancellation", got)
+		}
+	})
 }
 
 func replacePlain(c *systemtest.Cluster, id string) {

@@ -201,16 +201,11 @@ func completionNotFound(id string) *errcode.Error {
 
 // notEnded returns the error for replacing an unfinished group.
 func notEnded(s *completion.State) *errcode.Error {
-	e := &errcode.Error{
+	return &errcode.Error{
 		Code:    errcode.State,
 		Op:      "create completion group",
 		Subject: s.Spec.ID,
 		Field:   "id",
 		Message: "completion group has not finished yet; wait for it (godwit completion wait " + s.Spec.ID + "), or choose another ID",
 	}
-	if s.Phase == completion.PhaseTriggered {
-		e.Message = "all members have finished, but the group's task has not succeeded yet (godwit task show " + s.TaskID +
-			"); to try again: godwit task redeliver " + s.TaskID + "; to discard the task: godwit task cancel " + s.TaskID
-	}
-	return e
 }

@@ -42,8 +42,7 @@ type report struct {
 	// traces.
 	trace   string
 	counted int
-	// attention is the error code that explains why the group needs the user's attention, or "". A warning about a
-	// state store rollback takes precedence; otherwise it is the code of the first member that needs attention.
+	// attention is the error code of the first member that needs attention, or "".
 	attention errcode.Code
 }
 
@@ -91,14 +90,7 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	if err != nil {
 		return nil, err
 	}
-	if err := d.Records.Rollbacks.Refresh(ctx); err != nil {
-		return nil, backend.AsError(err)
-	}
-	c.CheckRollbacks(ctx, d.Cluster, d.Records.Rollbacks)
 	r := newReport(c, t.ID)
-	if c.RollbackWarning != nil {
-		r.attention = c.RollbackWarning.Code
-	}
 	err = d.eachMember(ctx, c, func(member *record.View) *errcode.Error {
 		if err := d.checkEnded(ctx, c, &member.State); err != nil {
 			return err
@@ -182,15 +174,10 @@ func (d *Deliverer) askGroup(ctx context.Context, id string) (groups.Completion,
 	return groups.ReadCompletion(ctx, d.Cluster, id)
 }
 
-// memberWarnings returns the group's rollback warning, or else the first warning from a member, or "". Errors are
-// ignored, because a notification must be sent even if its group was removed.
+// memberWarnings returns the first warning from a member, or "". Errors are ignored, because a notification must be
+// sent even if its group was removed.
 func (d *Deliverer) memberWarnings(ctx context.Context, group string) (text string) {
 	c, _ := d.askGroup(ctx, group)
-	_ = d.Records.Rollbacks.Refresh(ctx)
-	c.CheckRollbacks(ctx, d.Cluster, d.Records.Rollbacks)
-	if c.RollbackWarning != nil {
-		return c.RollbackWarning.Text()
-	}
 	_ = d.eachMember(ctx, &c, func(member *record.View) *errcode.Error {
 		warning := member.State.AttentionWarning()
 		if warning != nil {

@@ -44,6 +44,8 @@ func decodeRequest(r *message.EntityRequest) (any, *errcode.Error) {
 		return task.Redeliver{}, nil
 	case message.OpTryAgain:
 		return task.TryAgain{}, nil
+	case message.OpInsist:
+		return task.Insist{}, nil
 	case message.OpCancel:
 		return task.Cancel{}, nil
 	}

@@ -90,7 +90,7 @@ func (s *service) ListCompletionGroups(ctx context.Context, req *pb.ListCompleti
 		ctx = actors.WithoutCalm(ctx)
 	}
 	keep := func(c actors.Completion) bool {
-		return match(string(c.State.Phase)) && (!needsAttention || c.RollbackWarning != nil || (c.Task == nil && c.Attention() != nil))
+		return match(string(c.State.Phase)) && (!needsAttention || (c.Task == nil && c.Attention() != nil))
 	}
 	page, next, err := completions.orderedPage(ctx, s.pages, req, completionOrdering, s.sets.Completions, keep)
 	if err != nil {

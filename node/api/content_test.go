@@ -127,6 +127,18 @@ func TestContentErrors(t *testing.T) {
 	wantFailure(t, resp.StatusCode, string(body), http.StatusConflict, errcode.NoResult, "")
 }
 
+func TestBrowserGetsContentErrorAsText(t *testing.T) {
+	a := contentAPI(t)
+	a.engine.err = errcode.Errorf(errcode.DestChanged, "file was replaced")
+	resp, body, _ := a.get(t, a.Client(), http.MethodGet, "/v1/transfers/t1/content", "Accept", "text/html,application/xhtml+xml,*/*;q=0.8")
+	if resp.StatusCode != http.StatusConflict || string(body) != "dest.changed: file was replaced\n" || resp.Header.Get("Content-Disposition") != "" {
+		t.Errorf("got status %d, %v, %q", resp.StatusCode, resp.Header, body)
+	}
+	// This is the default of Java's HttpURLConnection.
+	resp, body, _ = a.get(t, a.Client(), http.MethodGet, "/v1/transfers/t1/content", "Accept", "text/html, image/gif, */*; q=0.2")
+	wantFailure(t, resp.StatusCode, string(body), http.StatusConflict, errcode.DestChanged, "")
+}
+
 // TestContentBreaksOff checks that the connection is aborted if the content fails midway, so that
 // no client mistakes a part for the whole.
 func TestContentBreaksOff(t *testing.T) {

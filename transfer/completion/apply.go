@@ -55,7 +55,7 @@ func New(spec Spec, now time.Time, adopt ...string) (State, []Effect) {
 // A command may fail with completion.enabled, members.invalid or state.conflict, or with server.overloaded while the
 // members are still being loaded. A report that does not apply to the current phase is ignored.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
-	m := &machine{State: s, now: c.Now}
+	m := &machine{State: s, now: c.Now, mustCheck: c.TracksRollbacks}
 	err := m.handle(ev)
 	m.wakeUp()
 	return m.State, m.effects, err
@@ -66,6 +66,8 @@ type machine struct {
 	State
 	now     time.Time
 	effects []Effect
+	// mustCheck is set if a decision has to wait for RollbacksChecked. lostWrites is the result of that check.
+	mustCheck, lostWrites bool
 }
 
 func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }
@@ -94,6 +96,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onMembersRead(ev.IDs)
 	case Adopted:
 		m.onAdopted(ev.ID)
+	case RollbacksChecked:
+		m.onRollbacksChecked(ev.LostWrites)
 	case TaskCreated:
 		m.markCreated(func(e Effect) bool { _, ok := e.(CreateTask); return ok })
 	case Notified:

@@ -122,6 +122,8 @@ type memory struct {
 	decision  *decision
 	uncreated []Effect
 	taskEnded bool
+	// checkingRollbacks is set while CheckRollbacks awaits its response.
+	checkingRollbacks bool
 	// lastCheck is when requestOutstanding last ran.
 	lastCheck time.Time
 	// cancelAt is the next time to cancel members once the deadline has passed.

@@ -41,6 +41,13 @@ func (m *machine) decide() {
 // conclude decides the group's outcome. The task is created before the outcome is saved, so the saved state never shows
 // a group that fired but has no task. If two nodes decide at the same time, only one creates the task.
 func (m *machine) conclude(err *errcode.Error) {
+	if m.mustCheck {
+		m.checkRollbacks()
+		return
+	}
+	if m.lostWrites {
+		err = errcode.Errorf(errcode.Members, "members may be missing: state store was rolled back while the group was open")
+	}
 	m.Unsuccessful = nil
 	for id, phase := range m.Members {
 		if phase != transfer.PhaseCompleted {
@@ -59,6 +66,22 @@ func (m *machine) conclude(err *errcode.Error) {
 	}
 	m.requestOutstanding()
 	m.recordDecision()
+}
+
+func (m *machine) checkRollbacks() {
+	if !m.memory.checkingRollbacks {
+		m.memory.checkingRollbacks = true
+		m.do(CheckRollbacks{})
+	}
+}
+
+// onRollbacksChecked makes the decision that was waiting for the check. A lost write may have added a member, so the
+// group fails under every policy.
+func (m *machine) onRollbacksChecked(lostWrites bool) {
+	m.memory.checkingRollbacks = false
+	m.mustCheck = false
+	m.lostWrites = lostWrites
+	m.decide()
 }
 
 // markCreated removes a task from the list of tasks to create, once the task exists.

@@ -15,6 +15,8 @@
 // joins that arrive during a write are batched into the next one. Member phases are persisted only with the
 // decision; until then, a new owner reloads them.
 //
+// A rollback of the state store can lose a join, so a group that was open at the time fails instead of firing.
+//
 // Membership cannot shrink and the policy cannot change until the task has run. A retry inherits both, and the
 // group prevents its members' records from expiring; see [State.HoldsMember].
 //

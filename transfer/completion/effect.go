@@ -30,6 +30,9 @@ type (
 		IDs  []string
 		From string
 	}
+	// CheckRollbacks asks whether the state store lost writes while the group was open. The response is
+	// RollbacksChecked.
+	CheckRollbacks struct{}
 	// CreateTask creates the group's task unless a task with this ID exists. The response is TaskCreated.
 	CreateTask struct {
 		ID   string
@@ -52,14 +55,15 @@ type (
 	Remove struct{}
 )
 
-func (Persist) effect()       {}
-func (ReadMembers) effect()   {}
-func (StartMembers) effect()  {}
-func (CheckMembers) effect()  {}
-func (CancelMembers) effect() {}
-func (Adopt) effect()         {}
-func (CreateTask) effect()    {}
-func (AskTask) effect()       {}
-func (Notify) effect()        {}
-func (WakeAt) effect()        {}
-func (Remove) effect()        {}
+func (Persist) effect()        {}
+func (ReadMembers) effect()    {}
+func (StartMembers) effect()   {}
+func (CheckMembers) effect()   {}
+func (CancelMembers) effect()  {}
+func (Adopt) effect()          {}
+func (CheckRollbacks) effect() {}
+func (CreateTask) effect()     {}
+func (AskTask) effect()        {}
+func (Notify) effect()         {}
+func (WakeAt) effect()         {}
+func (Remove) effect()         {}

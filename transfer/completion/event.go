@@ -43,6 +43,8 @@ type (
 	MembersRead struct{ IDs []string }
 	// Adopted is the response to Adopt for one member, even if that member is gone or could not be retried.
 	Adopted struct{ ID string }
+	// RollbacksChecked is the response to CheckRollbacks.
+	RollbacksChecked struct{ LostWrites bool }
 	// TaskCreated is the response to CreateTask, even if the task already existed.
 	TaskCreated struct{}
 	// Notified is the response to Notify.
@@ -59,22 +61,27 @@ type (
 	Tick struct{}
 )
 
-func (Join) event()         {}
-func (Enable) event()       {}
-func (Cancel) event()       {}
-func (Delete) event()       {}
-func (SetDeadline) event()  {}
-func (Recovered) event()    {}
-func (Left) event()         {}
-func (Ended) event()        {}
-func (Retried) event()      {}
-func (MembersRead) event()  {}
-func (Adopted) event()      {}
-func (TaskCreated) event()  {}
-func (Notified) event()     {}
-func (TaskEnded) event()    {}
-func (RetryCreated) event() {}
-func (Tick) event()         {}
+func (Join) event()             {}
+func (Enable) event()           {}
+func (Cancel) event()           {}
+func (Delete) event()           {}
+func (SetDeadline) event()      {}
+func (Recovered) event()        {}
+func (Left) event()             {}
+func (Ended) event()            {}
+func (Retried) event()          {}
+func (MembersRead) event()      {}
+func (Adopted) event()          {}
+func (RollbacksChecked) event() {}
+func (TaskCreated) event()      {}
+func (Notified) event()         {}
+func (TaskEnded) event()        {}
+func (RetryCreated) event()     {}
+func (Tick) event()             {}
 
 // Context holds the inputs to Apply that are not part of an event.
-type Context struct{ Now time.Time }
+type Context struct {
+	Now time.Time
+	// TracksRollbacks is set if the caller can execute CheckRollbacks.
+	TracksRollbacks bool
+}

@@ -59,6 +59,8 @@ func (s *State) WhyNoRetry(current Current) string {
 	switch {
 	case s.Phase.Undecided(): // TRIGGERED is allowed, because a task may retry its own group
 		return "group has not finished yet"
+	case s.missedPolicy() && s.Err != nil && s.Err.Code == errcode.Members:
+		return "a retry cannot restore lost members" + startOver
 	case s.missedPolicy() && len(s.Members) < required:
 		return "not enough members to reach the quorum" + startOver
 	case s.missedPolicy() && len(s.Members)-len(lost) < required:

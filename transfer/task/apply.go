@@ -32,8 +32,8 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	case Due:
 		m.onDue()
 	case Permitted:
-		if m.isExtra() { // the permit is for an extra attempt
-			m.onTryAgain()
+		if m.isExtra() && m.MayTryAgain(c.Now) { // the permit is for an extra attempt
+			m.attemptExtra()
 		}
 		m.onDue()
 	case Delivered:
@@ -43,7 +43,13 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	case Redeliver:
 		m.onRedeliver()
 	case TryAgain:
-		m.onTryAgain()
+		if m.MayTryAgain(c.Now) {
+			m.attemptExtra()
+		}
+	case Insist:
+		if m.MayInsist(c.Now) {
+			m.attemptExtra()
+		}
 	case Update:
 		refused = m.onUpdate(ev.Spec)
 	case Cancel:
@@ -216,29 +222,41 @@ func (m *machine) onRedeliver() {
 	}
 }
 
-// onTryAgain starts an extra attempt. It does not count toward the attempt limit, because a frequently running sync
+// attemptExtra starts an extra attempt. It does not count toward the attempt limit, because a frequently running sync
 // could otherwise use up all attempts within minutes.
-func (m *machine) onTryAgain() {
-	switch {
-	case !m.MayTryAgain(m.c.Now):
-	case m.Phase == PhasePending:
+func (m *machine) attemptExtra() {
+	switch m.Phase {
+	case PhasePending:
 		m.attempt()
-	case m.Phase == PhaseDeadLetter: // repeat the final attempt
+	case PhaseDeadLetter: // repeat the final attempt
 		m.Planned = m.Spec.Kind.maxAttempts() - 1
 		m.Finished = time.Time{}
 		m.begin()
 	}
 }
 
-// MayTryAgain reports whether the last attempt failed in a way that allows an extra attempt.
+// MayTryAgain reports whether the last attempt failed in a way that allows [TryAgain].
 func (s *State) MayTryAgain(now time.Time) bool {
-	if s.Err == nil || len(s.History) == 0 || s.Err.Code == errcode.TaskCanceled || isPermanent(s.Spec.Kind, s.Err) {
+	return s.mayRepeat(now) && !isPermanent(s.Spec.Kind, s.Err) && !s.mayCrashNode()
+}
+
+// MayInsist reports whether the last attempt failed in a way that allows [Insist].
+func (s *State) MayInsist(now time.Time) bool {
+	return s.MayTryAgain(now) || (s.Phase == PhaseDeadLetter && s.mayRepeat(now))
+}
+
+// mayRepeat reports whether an attempt failed, and neither a user nor the receiver objects to another one now.
+func (s *State) mayRepeat(now time.Time) bool {
+	if s.Err == nil || len(s.History) == 0 || s.Err.Code == errcode.TaskCanceled {
 		return false
 	}
-	last := s.History[len(s.History)-1]
-	mayCrashNode := s.Spec.Kind == Exec && !last.HasExit
-	askedToWait := s.Err.RetryAfter > 0 && now.Sub(last.End) < min(s.Err.RetryAfter, maxRetryAfter)
-	return !mayCrashNode && !askedToWait
+	waited := now.Sub(s.History[len(s.History)-1].End)
+	return s.Err.RetryAfter <= 0 || waited >= min(s.Err.RetryAfter, maxRetryAfter)
+}
+
+// mayCrashNode reports whether the last attempt ran a command that was not seen to exit.
+func (s *State) mayCrashNode() bool {
+	return s.Spec.Kind == Exec && !s.History[len(s.History)-1].HasExit
 }
 
 // restartPlan resets the retry schedule and starts a new series of attempts.

@@ -11,7 +11,7 @@
 //	   ▲                                   │           │
 //	   └──────── Redeliver, Update ────────┴───────────┘
 //
-// Cancel moves PENDING and RUNNING to DEAD_LETTER. TryAgain moves PENDING and DEAD_LETTER to RUNNING.
+// Cancel moves PENDING and RUNNING to DEAD_LETTER. TryAgain and Insist move PENDING and DEAD_LETTER to RUNNING.
 //
 // A task gets ten attempts over 75.5 hours, or five for a command. Almost all errors are retried, even those
 // that are permanent for a transfer, because certificates, DNS names and receivers are usually fixed within
@@ -24,7 +24,7 @@
 //     are recorded only with their outcome, so a request may be resent with the same ID after a crash. A task
 //     therefore writes its record at most four times, plus once per attempt.
 //   - A task that waits for a permit is PENDING. The wait counts neither as an attempt nor toward a timeout.
-//   - SUCCEEDED and DEAD_LETTER are final, except for Redeliver, TryAgain and Update. The transfer or group
+//   - SUCCEEDED and DEAD_LETTER are final, except for Redeliver, TryAgain, Insist and Update. The transfer or group
 //     that triggered the task is notified when the task finishes and whenever a finished task is loaded.
 //   - Errors never contain URL queries, secrets or bodies.
 package task

@@ -31,6 +31,8 @@ type (
 	// TryAgain makes an extra attempt at a failed task because another job is waiting for it. The retry schedule is
 	// unchanged.
 	TryAgain struct{}
+	// Insist is like TryAgain, but on behalf of a user, so it also repeats a task that failed permanently.
+	Insist struct{}
 	// Update changes how the webhook is called. Fields that are set replace those of the task.
 	Update struct{ Spec Spec }
 	// Cancel abandons the task.
@@ -44,6 +46,7 @@ func (Delivered) event()   {}
 func (Interrupted) event() {}
 func (Redeliver) event()   {}
 func (TryAgain) event()    {}
+func (Insist) event()      {}
 func (Update) event()      {}
 func (Cancel) event()      {}
 

@@ -226,8 +226,8 @@ func (r *released) finishGroups(c *client.Client) {
 	if err != nil || canceled.GetStatus() != pb.CompletionGroup_FAILED || canceled.GetError().GetCode() != string(errcode.TaskCanceled) {
 		r.Errorf("the canceled completion group is %v, %v", canceled, err)
 	}
-	open, err := c.CompletionGroup(ctx, "open")
-	if err != nil || open.GetAttention().GetCode() != string(errcode.Members) {
+	open, err := c.EnableCompletionGroup(ctx, "open")
+	if err != nil || open.GetError().GetCode() != string(errcode.Members) {
 		r.Errorf("the completion group that was open during a rollback is %v, %v", open, err)
 	}
 	if got := r.transfer(c.Get(ctx, "dropped")); got.GetCreatedByUser() != releasedUser || got.GetCanceledByUser() != releasedUser {

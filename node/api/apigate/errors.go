@@ -87,6 +87,11 @@ func Refuse(w http.ResponseWriter, r *http.Request, status int, e *errcode.Error
 	out, _ := Failure(e)
 	// The client may still be sending the body of the rejected request.
 	w.Header().Set("Connection", "close")
+	// Only a browser that follows a link asks for these types first. A person reads the response, so send no JSON.
+	if r.Method == http.MethodGet && strings.HasPrefix(r.Header.Get("Accept"), "text/html,application/xhtml+xml") {
+		http.Error(w, out.Message(), status)
+		return
+	}
 	// The write fails only if the client is gone.
 	_ = connecthttp.NewErrorWriter().Write(&statusWriter{ResponseWriter: w, status: status}, r, out)
 }

@@ -2235,7 +2235,7 @@ paths:
           name: orderBy
           schema:
             type: string
-        - description: Only the groups that need attention and have no task yet, or were open during a rollback in the last day. ListTasks has the tasks that need attention.
+        - description: Only the groups that need attention and have no task yet. ListTasks has the tasks that need attention.
           in: query
           name: needsAttention
           schema:
@@ -3787,7 +3787,7 @@ components:
       properties:
         attention:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members". The code members.invalid takes precedence: the state store was rolled back while the group was open.'
+          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members".'
           readOnly: true
         autoEnableAfter:
           description: Enables the group automatically this long after its creation, unless it is already enabled. A duration in seconds, such as 3600s.
@@ -3949,7 +3949,7 @@ components:
               url: https://example.com/hook
       properties:
         again:
-          description: Replaces an ended group of this id with a new group. Fails with state.conflict if the existing group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new secret is given. An open group keeps its members, and takes the new deadline. If the task of the existing group is failing, it gets an extra attempt, for which the call waits up to 20 seconds.
+          description: Replaces an ended group of this id with a new group. Fails with state.conflict if the existing group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new secret is given. An open group keeps its members, and takes the new deadline. If the task of the existing group is failing or a dead letter, it gets an extra attempt, and the call fails unless that succeeds within 20 seconds. DeleteTask discards the task.
           type: boolean
         completionGroup:
           $ref: '#/components/schemas/CompletionGroup'
@@ -4947,7 +4947,7 @@ components:
       properties:
         attention:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members". The code members.invalid takes precedence: the state store was rolled back while the group was open.'
+          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members".'
           readOnly: true
         autoEnableAfter:
           description: Enables the group automatically this long after its creation, unless it is already enabled. A duration in seconds, such as 3600s.
@@ -5312,7 +5312,7 @@ components:
             - OPEN
       properties:
         needsAttention:
-          description: Only the groups that need attention and have no task yet, or were open during a rollback in the last day. ListTasks has the tasks that need attention.
+          description: Only the groups that need attention and have no task yet. ListTasks has the tasks that need attention.
           type: boolean
         orderBy:
           description: id (the default), create_time or finish_time. Append " desc" to reverse the order. A missing finish time sorts as the smallest value.

@@ -167,7 +167,7 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 	}
 	m.Error = ErrorIn(namespace.Of(spec.ID), st.Err)
 	m.MemberError = ErrorIn(namespace.Of(spec.ID), c.MemberError)
-	m.Attention = ErrorIn(namespace.Of(spec.ID), cmp.Or(c.RollbackWarning, c.Attention(), c.MemberWarning))
+	m.Attention = ErrorIn(namespace.Of(spec.ID), cmp.Or(c.Attention(), c.MemberWarning))
 	if c.Task != nil {
 		m.Task = &pb.TaskSummary{
 			Id:       namespace.Plain(c.Task.State.ID),

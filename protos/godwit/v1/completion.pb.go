@@ -193,7 +193,6 @@ type CompletionGroup struct {
 	// Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its
 	// task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns
 	// the first warning of a completed member here once the group has ended, with field set to "members".
-	// The code members.invalid takes precedence: the state store was rolled back while the group was open.
 	Attention *Error `protobuf:"bytes,160,opt,name=attention,proto3" json:"attention,omitempty"`
 	// Output only, from GetCompletionGroup for an ended group: the file name and the error of the first failed member, or
 	// else of the first canceled one.
@@ -603,7 +602,8 @@ type CreateCompletionGroupRequest struct {
 	// Replaces an ended group of this id with a new group. Fails with state.conflict if the existing
 	// group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new
 	// secret is given. An open group keeps its members, and takes the new deadline. If the task of the
-	// existing group is failing, it gets an extra attempt, for which the call waits up to 20 seconds.
+	// existing group is failing or a dead letter, it gets an extra attempt, and the call fails unless
+	// that succeeds within 20 seconds. DeleteTask discards the task.
 	Again         bool `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -709,7 +709,7 @@ type ListCompletionGroupsRequest struct {
 	// id (the default), create_time or finish_time. Append " desc" to reverse the order. A missing
 	// finish time sorts as the smallest value.
 	OrderBy string `protobuf:"bytes,5,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
-	// Only the groups that need attention and have no task yet, or were open during a rollback in the last day.
+	// Only the groups that need attention and have no task yet.
 	// ListTasks has the tasks that need attention.
 	NeedsAttention bool `protobuf:"varint,160,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
 	unknownFields  protoimpl.UnknownFields

@@ -57,10 +57,5 @@ func WithoutHealthy(ctx context.Context) context.Context {
 	return context.WithValue(ctx, withoutHealthy{}, true)
 }
 
-// WithHealthy undoes [WithoutHealthy].
-func WithHealthy(ctx context.Context) context.Context {
-	return context.WithValue(ctx, withoutHealthy{}, nil)
-}
-
 // OmitsHealthy reports whether ctx was derived from [WithoutHealthy].
 func OmitsHealthy(ctx context.Context) bool { return ctx.Value(withoutHealthy{}) != nil }

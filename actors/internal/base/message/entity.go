@@ -54,6 +54,7 @@ const (
 	OpChange       = "change"
 	OpRedeliver    = "redeliver"
 	OpTryAgain     = "try-again"
+	OpInsist       = "insist"
 	OpCancel       = "cancel"
 	// OpCancelWaiting cancels a task only if it is certain that it never started.
 	OpCancelWaiting = "cancel-waiting"

@@ -2,63 +2,22 @@ package groups
 
 import (
 	"context"
-	"time"
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
-	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/task"
 )
 
 // CreateCompletion creates a completion group, or returns the existing one if the specs are the
 // same; the bool reports whether it was created.
 func (s *Requests) CreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
 	return s.createCompletion(ctx, message.OpCreate, completion.State{Spec: spec})
-}
-
-// RecreateCompletion is like CreateCompletion, but replaces a finished group. If the group is unfinished only because
-// its task keeps failing, the task is first retried once more.
-func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
-	c, created, err := s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
-	if !errcode.Has(err, errcode.State) {
-		return c, created, err
-	}
-	switch after, failed := s.attemptFailingTask(ctx, spec.ID); {
-	case after.State.Phase == completion.PhaseDone:
-		return s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
-	case failed:
-		err = errcode.Errorf(errcode.State, "another attempt at the group's task failed: %s; to discard the task: godwit task cancel %s",
-			after.Task.State.Err.Message, after.State.TaskID)
-	}
-	return c, created, err
-}
-
-// attemptWait is how long RecreateCompletion waits for a failing task to be retried. It is shorter than the client's
-// request timeout.
-const attemptWait = 20 * time.Second
-
-// attemptFailingTask retries a group's task once if its last attempt failed. It returns the updated group and whether
-// the retry failed. A retry that takes longer than attemptWait continues in the background.
-func (s *Requests) attemptFailingTask(ctx context.Context, id string) (Completion, bool) {
-	ctx, cancel := context.WithTimeout(ctx, attemptWait)
-	defer cancel()
-	c, err := s.askCompletion(ctx, id, message.OpGet)
-	if err != nil || c.Task == nil || c.Task.State.Err == nil || TryTaskAgain(ctx, s.cluster, c.State.TaskID) != nil {
-		return Completion{}, false
-	}
-	attempts := c.Task.State.Attempts
-	for failed := false; !failed && c.State.Phase == completion.PhaseTriggered && retry.Sleep(ctx, groupPoll) == nil; {
-		c, _ = s.askCompletion(ctx, id, message.OpGet) // the caller reports that the group has not finished
-		failed = c.Task != nil && c.Task.State.Phase == task.PhasePending && (c.Task.State.Attempts > attempts || !c.Task.State.MayTryAgain(time.Now()))
-	}
-	return c, c.Task != nil && c.Task.State.Phase == task.PhasePending && c.Task.State.Attempts > attempts && c.Task.State.Err != nil
 }
 
 func (s *Requests) createCompletion(ctx context.Context, op string, state completion.State) (Completion, bool, error) {
@@ -132,16 +91,7 @@ func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion
 
 // Completions lists completion groups by id.
 func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]Completion, bool, error) {
-	read := s.Completion
-	if _, recent := s.rollbacks.Recent(); recent {
-		ctx = entity.WithHealthy(ctx) // group actors are unaware of rollbacks
-		read = func(ctx context.Context, id string) (Completion, error) {
-			c, err := s.Completion(ctx, id)
-			c.CheckRollbacks(ctx, s.cluster, s.rollbacks)
-			return c, err
-		}
-	}
-	return entity.Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, read, func(id string, why *errcode.Error) Completion {
+	return entity.Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, s.Completion, func(id string, why *errcode.Error) Completion {
 		return Completion{State: completion.State{Spec: completion.Spec{ID: id}, Phase: completion.PhaseFailed, Err: why}}
 	})
 }

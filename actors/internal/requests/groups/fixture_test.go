@@ -125,7 +125,7 @@ func (f *fixture) start() {
 		return taskactor.New(tasks, start)
 	})
 	allow := func(string, *task.Spec) *errcode.Error { return nil }
-	f.requests = groups.NewRequests(node, shared.Records.Sealer, nil, allow, time.Minute)
+	f.requests = groups.NewRequests(node, shared.Records.Sealer, allow, time.Minute)
 }
 
 // cluster is a node that knows no transfer.

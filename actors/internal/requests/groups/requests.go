@@ -17,9 +17,8 @@ import (
 // Requests is a client for the groups and tasks in a cluster. It is safe for concurrent use. Its errors are
 // *errcode.Error.
 type Requests struct {
-	cluster   Router
-	sealer    record.Sealer
-	rollbacks *record.Rollbacks
+	cluster Router
+	sealer  record.Sealer
 	// checkTask rejects a new or updated task if the access rules forbid it.
 	checkTask func(ns string, spec *task.Spec) *errcode.Error
 	// timeout is how long a request waits for an entity that is migrating to another node.
@@ -28,8 +27,8 @@ type Requests struct {
 
 // NewRequests returns a Requests for a cluster. checkTask is applied to every new or updated task. timeout is how long
 // a request waits for an entity that is migrating.
-func NewRequests(cluster Router, sealer record.Sealer, rollbacks *record.Rollbacks, checkTask func(ns string, spec *task.Spec) *errcode.Error, timeout time.Duration) *Requests {
-	return &Requests{cluster: cluster, sealer: sealer, rollbacks: rollbacks, checkTask: checkTask, timeout: timeout}
+func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string, spec *task.Spec) *errcode.Error, timeout time.Duration) *Requests {
+	return &Requests{cluster: cluster, sealer: sealer, checkTask: checkTask, timeout: timeout}
 }
 
 // Router sends requests to transfers, groups and tasks on all nodes.

@@ -14,14 +14,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CompletionResult is like [Requests.Completion], but also sets RollbackWarning and, if the group is finished,
-// MemberError and MemberWarning.
+// CompletionResult is like [Requests.Completion], but also sets MemberError and MemberWarning if the group is finished.
 func (s *Requests) CompletionResult(ctx context.Context, id string) (Completion, error) {
 	c, err := s.Completion(ctx, id)
-	if err == nil && c.State.Phase.Ended() { // skipped for unfinished groups, which clients poll
-		err = s.rollbacks.Refresh(ctx)
-	}
-	c.CheckRollbacks(ctx, s.cluster, s.rollbacks)
 	if err != nil || !c.State.Phase.Ended() {
 		return c, err
 	}

@@ -91,7 +91,7 @@ func (s *Requests) currentStates(ctx context.Context, g *completion.State) (comp
 // retryOf finds or creates the group that retries the given parent group.
 func (s *Requests) retryOf(ctx context.Context, parent *completion.State, current completion.Current) (Completion, error) {
 	last, err := s.Completion(ctx, completion.RetryID(parent.Spec))
-	op := message.OpCreate
+	leftOver := false
 	switch {
 	case errcode.Has(err, errcode.CompletionNotFound):
 	case err != nil:
@@ -99,7 +99,7 @@ func (s *Requests) retryOf(ctx context.Context, parent *completion.State, curren
 	case last.State.IsRetryOf(parent):
 		return last, nil
 	case last.State.Created.Before(parent.Created): // left over from an earlier group with the parent's ID
-		op = message.OpCreateAgain
+		leftOver = true
 	}
 	spec, adopt, refused := completion.RetrySpec(*parent, current, time.Now().UTC())
 	if refused != nil {
@@ -109,7 +109,12 @@ func (s *Requests) retryOf(ctx context.Context, parent *completion.State, curren
 	for _, id := range adopt {
 		inherited[id] = parent.Members[id] == transfer.PhaseCompleted
 	}
-	c, _, err := s.createCompletion(ctx, op, completion.State{Spec: spec, Adopting: adopt, Inherited: inherited})
+	state := completion.State{Spec: spec, Adopting: adopt, Inherited: inherited}
+	if leftOver {
+		c, _, err := s.recreateCompletion(ctx, state)
+		return c, err
+	}
+	c, _, err := s.createCompletion(ctx, message.OpCreate, state)
 	return c, err
 }
 

@@ -1,10 +1,6 @@
 package groups
 
 import (
-	"context"
-	"time"
-
-	"godwit/actors/internal/base/entity"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/completion"
@@ -25,22 +21,6 @@ type Completion struct {
 	// MemberError describes the first member with an error, and MemberWarning the first member with a warning; see
 	// [Requests.CompletionResult].
 	MemberError, MemberWarning *errcode.Error
-	// RollbackWarning is set by [Completion.CheckRollbacks].
-	RollbackWarning *errcode.Error
-}
-
-// CheckRollbacks sets RollbackWarning if the state store lost writes while the group was open. For a retry group, it
-// also checks the original group.
-func (c *Completion) CheckRollbacks(ctx context.Context, through entity.Requester, rollbacks *record.Rollbacks) {
-	switch s := &c.State; {
-	case s.Created.IsZero(), s.WasCanceled():
-	case rollbacks.LostWriteBetween(s.Created, s.Enabled):
-		c.RollbackWarning = errcode.FieldErrorf(errcode.Members, "members", "members may be missing: state store was rolled back while the group was open")
-	case s.Spec.Parent != "" && rollbacks.LostWriteBetween(time.Time{}, s.Created):
-		parent, _ := ReadCompletion(ctx, through, s.Spec.Parent) // it may have been removed
-		parent.CheckRollbacks(ctx, through, rollbacks)
-		c.RollbackWarning = parent.RollbackWarning
-	}
 }
 
 // Attention returns the reason why the group or its task needs attention, or nil.

@@ -7,6 +7,8 @@ import (
 	"io"
 	"net/http" //nolint:depguard // only for constants; no request is made here
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	"github.com/minio/crc64nvme"
 
@@ -28,6 +30,11 @@ import (
 type Inspector struct {
 	Stores ends.Stores
 	Access access.Namespaces
+
+	// checksums caches the checksums of the files that CheckContent read, by URL and ETag. Otherwise a file that was
+	// touched would be read in full for every range request.
+	checksums sync.Map
+	filesRead atomic.Int64
 }
 
 // Comparison is the result of comparing the destination of a download with its source.

@@ -47,14 +47,10 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			e.Message = "cannot read the content of an upload; read its source instead"
 			return content, e
 		case state.Phase == transfer.PhaseCompleted:
-			store := h.destination(ctx, &state.Spec)
-			info, err := store.Stat(ctx, backend.At(state.Spec.Destination.URL()))
-			if err != nil {
-				return content, backend.StoreError(err) // do not report a missing result as a missing source
-			}
+			info, err := h.statResult(ctx, state)
 			content.Tag = publishedTag(state, info)
 			content.Size = info.Size
-			return content, nil
+			return content, err
 		case state.Phase.Terminal():
 			return content, noResult(state)
 		case state.Gen.Token != "":
@@ -68,18 +64,26 @@ func tagOf(g *transfer.Generation) string {
 	return fmt.Sprintf("%d-%x", g.Number, sha256.Sum256([]byte(g.Token)))[:34]
 }
 
-// publishedTag returns the tag of the object at the destination. It equals the tag of the downloaded content unless the
-// object has since been replaced or modified.
+// statResult describes the destination file of a completed download. It fails if the file has other content.
+func (h *Hub) statResult(ctx context.Context, s *transfer.State) (backend.Info, error) {
+	info, err := h.destination(ctx, &s.Spec).Stat(ctx, backend.At(s.Spec.Destination.URL()))
+	if err != nil {
+		return info, backend.StoreError(err) // do not report a missing result as a missing source
+	}
+	return info, h.checkResult(ctx, s, info)
+}
+
+func (h *Hub) checkResult(ctx context.Context, s *transfer.State, file backend.Info) error {
+	if hasWindow(s) { // the file is temporary, and lacks the bytes that were read
+		return nil
+	}
+	return h.cfg.CheckContent(ctx, s, file)
+}
+
+// publishedTag returns the tag of a completed download. If it kept an existing file, the tag follows that file.
 func publishedTag(s *transfer.State, info backend.Info) string {
-	ours := info.Token == s.Gen.Token && s.Gen.Token != "" && info.Size == s.Gen.Plan.Size
-	if s.Spec.Destination.Scheme().IsLocal() {
-		// Also check the modification time, because local files can be modified in place and some file systems cannot
-		// store our token.
-		untouched := !info.ModTime.After(s.Finished) || info.ModTime.Equal(s.ResultMetadata().ModTime)
-		ours = (ours || (info.Token == "" && info.Size == s.Gen.Plan.Size)) && untouched
+	if s.Skipped || s.Gen.Token == "" {
+		return fmt.Sprintf("x-%x", sha256.Sum256([]byte(info.ETag)))[:34]
 	}
-	if ours {
-		return tagOf(&s.Gen)
-	}
-	return fmt.Sprintf("x-%x", sha256.Sum256([]byte(info.ETag)))[:34]
+	return tagOf(&s.Gen)
 }

@@ -13,6 +13,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/storage/backend"
+	"godwit/transfer"
 	"godwit/transfer/request"
 )
 
@@ -25,6 +26,8 @@ type Config struct {
 	Lister  Lister
 	// Stores provides access to downloaded files.
 	Stores ends.Stores
+	// CheckContent fails unless the destination file of a completed download still has the downloaded content.
+	CheckContent func(ctx context.Context, done *transfer.State, file backend.Info) error
 	// Readers connects readers with the downloads that run on this node.
 	Readers *fetch.Readers
 	Sealer  record.Sealer

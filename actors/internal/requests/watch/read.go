@@ -35,8 +35,8 @@ const NoTimeout time.Duration = -1
 // Read streams the result of a transfer. While the transfer is running, data is delivered as soon as it is stored if
 // the store can read unpublished objects, and only after publishing otherwise. Read fails with result.not_ready if the
 // transfer ends without a result, with transfer.paused after PausedTimeout, with source.changed if the content changes
-// after some of it was delivered, and with offset.invalid if the offset is past the end. For an upload, Read waits for
-// the server's response and returns its body.
+// after some of it was delivered, with dest.changed if the published file was replaced, and with offset.invalid if the
+// offset is past the end. For an upload, Read waits for the server's response and returns its body.
 func (h *Hub) Read(ctx context.Context, id string, what ReadOptions) (io.ReadCloser, error) {
 	r := h.stream(ctx, id, what)
 	if err := r.openNext(); err != nil {
@@ -77,25 +77,6 @@ func changedContent(id string) *errcode.Error {
 		Subject: id,
 		Message: "transfer restarted while it was being read",
 	}
-}
-
-func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int64) (io.ReadCloser, backend.Info, error) {
-	store := h.destination(ctx, &state.Spec)
-	at := backend.At(state.Spec.Destination.URL())
-	req := at.Request()
-	req.Offset = offset
-	resp, err := store.Open(ctx, req)
-	if err == nil {
-		return resp.Body, resp.File, nil
-	}
-	if storage.KindOf(err) == storage.ErrInvalid {
-		// The offset may be past the end. Check it against the size of the stored object rather than the size that was
-		// downloaded, since the two may differ.
-		if info, statErr := store.Stat(ctx, at); statErr == nil && offset > info.Size {
-			return nil, info, beyondEnd(state, info.Size)
-		}
-	}
-	return nil, backend.Info{}, backend.StoreError(err) // a missing result is not a missing source
 }
 
 // stream reads a result that may still grow. It is not safe for concurrent use.
@@ -212,10 +193,7 @@ func (r *stream) openNext() error {
 	if s.Spec.Direction == request.Upload {
 		return r.openAnswer(s)
 	}
-	// A download with a sliding window allows only one reader, because it discards data that has been read. Check
-	// Discarded too: a server that takes over the data folder continues the download without a window, but the start of
-	// the file is already gone.
-	if (s.Window() > 0 || s.Gen.Discarded > 0) && !r.claimed {
+	if hasWindow(s) && !r.claimed {
 		if err := r.claim(); err != nil {
 			return err
 		}
@@ -234,6 +212,11 @@ func (r *stream) openNext() error {
 	}
 	return r.openPartial(s)
 }
+
+// hasWindow reports whether a download uses a sliding window. It then allows only one reader, because it discards data
+// that has been read. A server that takes over the data folder continues the download without a window, but the start
+// of the file is already gone.
+func hasWindow(s *transfer.State) bool { return s.Window() > 0 || s.Gen.Discarded > 0 }
 
 // claim makes r the only reader of a download that uses a sliding window. It fails if the data at Offset has been
 // discarded.
@@ -296,15 +279,28 @@ func paused(id string) *errcode.Error {
 
 // openResult opens the published object. It fails if the object is not the version that has been read so far.
 func (r *stream) openResult(s *transfer.State) error {
-	body, info, err := r.hub.openResult(r.ctx, s, r.Offset)
-	if err != nil {
+	info, err := r.hub.statResult(r.ctx, s)
+	switch {
+	case err != nil:
 		return err
-	}
-	if r.Tag != "" && r.Tag != publishedTag(s, info) {
-		_ = body.Close()
+	case r.Tag != "" && r.Tag != publishedTag(s, info):
 		return changedContent(r.id)
+	case r.Offset > info.Size:
+		return beyondEnd(s, info.Size)
 	}
-	r.body = body
+	req := backend.At(s.Spec.Destination.URL()).Request()
+	req.Offset = r.Offset
+	resp, err := r.hub.destination(r.ctx, &s.Spec).Open(r.ctx, req)
+	if err != nil {
+		return backend.StoreError(err)
+	}
+	if r.Offset < info.Size && resp.File.ETag != info.ETag { // it changed since the check
+		if err := r.hub.checkResult(r.ctx, s, resp.File); err != nil {
+			_ = resp.Body.Close()
+			return err
+		}
+	}
+	r.body = resp.Body
 	r.last = true
 	return nil
 }

@@ -51,7 +51,8 @@ member. The source, destination, group and label values may contain {id}, {name}
 
 Running the command again with the same settings returns the existing group. For a nightly job, use
 --again to replace a finished group. If the group is still open, it keeps its members and its
-deadline is updated. If its task is failing, the task first gets one more attempt.
+deadline is updated. If its task is failing or a dead letter, it gets one more attempt, and the
+command fails unless that succeeds. To discard the task, run 'godwit task rm'.
 
 --notify takes CHANNEL:SUCCESS|FAILURE, where SUCCESS and FAILURE are the messages to send.
 Either may be empty. Notifications require a service. The log channel is always available.`,

@@ -57,13 +57,7 @@ func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {
 		Description: "completion group " + progress.CompletionStatusLine(g),
 		Time:        cmp.Or(g.GetFinishTime(), g.GetCreateTime()),
 	}
-	rolledBack := g.GetAttention().GetCode() == string(errcode.Members)
-	if rolledBack {
-		row.Description += "; " + g.GetAttention().GetMessage()
-	}
 	switch {
-	case rolledBack && g.GetStatus() != pb.CompletionGroup_FAILED:
-		steps{"show", "rm"}.advise(a, row)
 	case g.GetStatus() == pb.CompletionGroup_OPEN:
 		steps{"enable", "rm"}.advise(a, row)
 	case g.GetMembers().GetFailed() > 0 && g.GetError().GetReason() != string(errcode.NoRetry):
