@@ -34,3 +34,27 @@ func TestPresignedKeepsURLsForParts(t *testing.T) {
 		t.Errorf("with URLs of its own: %v", err)
 	}
 }
+
+func TestNewURLRenamesOnlyOnRequest(t *testing.T) {
+	spec := request.Spec{Direction: request.Download, Source: place.EndAt("http://h/reprot.pfd"), Destination: place.EndAt("file:///out/reprot.pfd")}
+	failed := State{Spec: spec, Phase: PhaseFailed}
+	begun := failed
+	begun.Gen.Plan.PartSize = 1
+	url := "http://h/report.pdf"
+	for name, c := range map[string]struct {
+		state            State
+		update           Update
+		refused, renames bool
+	}{
+		"requested":           {state: failed, update: Update{Source: &url, NameLater: true}, renames: true},
+		"not requested":       {state: failed, update: Update{Source: &url}},
+		"begun":               {state: begun, update: Update{Source: &url, NameLater: true}, refused: true},
+		"begun, not renaming": {state: begun, update: Update{Source: &url}},
+		"without a URL":       {state: failed, update: Update{NameLater: true}, refused: true},
+	} {
+		s, _, err := Apply(c.state, c.update, Context{Now: time.Unix(1, 0)})
+		if (err != nil) != c.refused || s.Spec.NameLater != c.renames || s.Spec.KeepOtherURL != c.renames {
+			t.Errorf("%s: NameLater is %v, KeepOtherURL %v, and the error %v", name, s.Spec.NameLater, s.Spec.KeepOtherURL, err)
+		}
+	}
+}

@@ -24,7 +24,14 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if err := m.checkChange(ev.Source, &headers, ev.Network); err != nil {
 		return err
 	}
+	if ev.NameLater && !m.canTakeNameFrom(ev.Source) {
+		return m.conflict("rename", "only a download from a web server that has not begun can take the name of a new URL")
+	}
 	old := m.Spec
+	if ev.NameLater {
+		m.Spec.NameLater = true
+		m.Spec.KeepOtherURL = true
+	}
 	m.Spec.Server().Headers = headers
 	setIfGiven(&m.Spec.Server().Network, ev.Network)
 	if ev.ProxyVariables != nil {
@@ -63,6 +70,11 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.tryAtOnce()
 	}
 	return nil
+}
+
+// canTakeNameFrom reports whether a new URL may also rename the file. Partial data is stored under the present name.
+func (m *machine) canTakeNameFrom(url *string) bool {
+	return url != nil && place.SchemeOf(*url).TakesHTTPOptions() && m.Spec.CanNameLater() && !m.hasPlan()
 }
 
 // onRenew applies new credentials, unless the transfer is active or will never run again.

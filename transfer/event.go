@@ -59,6 +59,8 @@ type (
 	Update struct {
 		// Source is the new URL, including any fragment.
 		Source *string
+		// NameLater makes the download take its file name from Source; see [request.Spec.NameLater].
+		NameLater bool
 		// Headers replaces all headers. The fields that follow change individual headers: they
 		// remove headers, replace headers of the same name, or append headers. Header names must be
 		// canonical. Headers and SetHeaders must not both be set.

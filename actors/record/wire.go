@@ -108,6 +108,7 @@ func wireUpdate(id string, ev *transfer.Update, sealer Sealer) (*clusterpb.Updat
 		Group:           ev.Group,
 		CompletionGroup: ev.CompletionGroup,
 		WhileAttached:   ev.WhileAttached,
+		NameLater:       ev.NameLater,
 	}
 	if ev.RetryFor != nil {
 		u.RetryForMs = new(ev.RetryFor.Milliseconds())
@@ -179,6 +180,7 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 		Group:           u.Group,
 		CompletionGroup: u.CompletionGroup,
 		WhileAttached:   u.WhileAttached,
+		NameLater:       u.GetNameLater(),
 		RemoveHeaders:   u.GetRemoveHeaders(),
 	}
 	if u.RetryForMs != nil {

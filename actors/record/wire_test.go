@@ -37,7 +37,7 @@ func TestCommandsTravel(t *testing.T) {
 		transfer.Cancel{By: "me", ByUser: "ann", Reason: "enough"},
 		transfer.Update{RateLimit: &rate, Priority: &low},
 		transfer.Update{RateSchedule: "08:00,1M"},
-		transfer.Update{Source: &source},
+		transfer.Update{Source: &source, NameLater: true},
 		transfer.Update{RetryFor: new(time.Hour)},
 		transfer.Update{Headers: &all, AppendHeaders: all},
 		transfer.Update{Headers: &[]place.Header{}},

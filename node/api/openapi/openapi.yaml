@@ -2867,7 +2867,7 @@ paths:
           name: orderBy
           schema:
             type: string
-        - description: Only transfers whose id, source URL or destination URL contains this text. Case and URL queries are ignored.
+        - description: 'Only transfers whose id, source URL or destination URL contains this text, or that have it as a label: key=value, or key= for any value. Case and URL queries are ignored.'
           in: query
           name: search
           schema:
@@ -5726,7 +5726,7 @@ components:
         pageToken:
           type: string
         search:
-          description: Only transfers whose id, source URL or destination URL contains this text. Case and URL queries are ignored.
+          description: 'Only transfers whose id, source URL or destination URL contains this text, or that have it as a label: key=value, or key= for any value. Case and URL queries are ignored.'
           type: string
         statuses:
           description: Filters; all must match.
@@ -8182,6 +8182,9 @@ components:
           type: string
         limitRateSchedule:
           type: string
+        nameLater:
+          description: 'With url: the file takes its name from the new source; see Transfer.name_later. Fails with state.conflict if the download has begun, or does not support that field.'
+          type: boolean
         network:
           $ref: '#/components/schemas/Network'
           description: Replaces all network settings.

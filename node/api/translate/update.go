@@ -17,6 +17,7 @@ import (
 func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 	ev := transfer.Update{
 		Source:        m.Url,
+		NameLater:     m.GetNameLater(),
 		RateLimit:     m.LimitRate,
 		RateSchedule:  m.GetLimitRateSchedule(),
 		WhileAttached: m.WhileAttached,

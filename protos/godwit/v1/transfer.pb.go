@@ -3897,8 +3897,8 @@ type ListTransfersRequest struct {
 	// create_time (the default), finish_time, size or id. Append " desc" to reverse the order. A
 	// missing finish time or an unknown size sorts as the smallest value.
 	OrderBy string `protobuf:"bytes,11,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
-	// Only transfers whose id, source URL or destination URL contains this text. Case and URL queries
-	// are ignored.
+	// Only transfers whose id, source URL or destination URL contains this text, or that have it as a
+	// label: key=value, or key= for any value. Case and URL queries are ignored.
 	Search string `protobuf:"bytes,12,opt,name=search,proto3" json:"search,omitempty"`
 	// Only the transfers that Summary.needs_attention counts.
 	NeedsAttention bool `protobuf:"varint,13,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
@@ -4402,6 +4402,9 @@ type UpdateTransferRequest struct {
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	WhileAttached *bool                  `protobuf:"varint,15,opt,name=while_attached,json=whileAttached,proto3,oneof" json:"while_attached,omitempty"`
 	RetryFor      *durationpb.Duration   `protobuf:"bytes,200,opt,name=retry_for,json=retryFor,proto3" json:"retry_for,omitempty"`
+	// With url: the file takes its name from the new source; see Transfer.name_later. Fails with state.conflict
+	// if the download has begun, or does not support that field.
+	NameLater     bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3" json:"name_later,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4560,6 +4563,13 @@ func (x *UpdateTransferRequest) GetRetryFor() *durationpb.Duration {
 		return x.RetryFor
 	}
 	return nil
+}
+
+func (x *UpdateTransferRequest) GetNameLater() bool {
+	if x != nil {
+		return x.NameLater
+	}
+	return false
 }
 
 type StartTransferRequest struct {
@@ -6430,7 +6440,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vRateHistory\x125\n" +
 	"\bend_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x125\n" +
 	"\binterval\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\binterval\x12\x14\n" +
-	"\x05rates\x18\x03 \x03(\x03R\x05rates\"\xfd\x06\n" +
+	"\x05rates\x18\x03 \x03(\x03R\x05rates\"\x9d\a\n" +
 	"\x15UpdateTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x12\x15\n" +
@@ -6453,7 +6463,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"start_time\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12*\n" +
 	"\x0ewhile_attached\x18\x0f \x01(\bH\x04R\rwhileAttached\x88\x01\x01\x127\n" +
-	"\tretry_for\x18\xc8\x01 \x01(\v2\x19.google.protobuf.DurationR\bretryForB\x06\n" +
+	"\tretry_for\x18\xc8\x01 \x01(\v2\x19.google.protobuf.DurationR\bretryFor\x12\x1e\n" +
+	"\n" +
+	"name_later\x18\xe6\x01 \x01(\bR\tnameLaterB\x06\n" +
 	"\x04_urlB\r\n" +
 	"\v_limit_rateB\x13\n" +
 	"\x11_completion_groupB\b\n" +

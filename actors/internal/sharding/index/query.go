@@ -35,7 +35,7 @@ type Query struct {
 	Destination string
 	// Destinations selects transfers with any of these canonical destinations. An empty list selects all.
 	Destinations []string
-	// Search selects transfers whose ID or URLs contain this string, ignoring case; "" matches any.
+	// Search selects transfers whose ID or URLs contain this string or that have it as a label, ignoring case; "" matches any.
 	Search string
 	// NeedsAttention selects transfers with a [transfer.State.Problem], and AttentionCode selects
 	// those with the given error.

@@ -72,7 +72,22 @@ func (e *Entry) Matches(q *Query) bool {
 	if q.Search == "" || containsFold(namespace.Plain(e.ID), q.Search) || containsFold(e.urls, q.Search) {
 		return true
 	}
+	if namesLabel(q.Search, e.common.Value().labels) {
+		return true
+	}
 	return e.Kind().Direction != request.Upload && containsFold(e.Destination, q.Search)
+}
+
+// namesLabel reports whether search is one of the labels in a [request.LabelText]. "key=" stands for any value.
+func namesLabel(search, labels string) bool {
+	_, value, isLabel := strings.Cut(search, "=")
+	if !isLabel || labels == "" {
+		return false
+	}
+	if value == "" {
+		return containsFold(labels, "\n"+search)
+	}
+	return containsFold(labels, "\n"+search+"\n")
 }
 
 // containsFold is a case-insensitive strings.Contains that does not allocate.

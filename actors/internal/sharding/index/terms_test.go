@@ -52,6 +52,22 @@ func TestFilters(t *testing.T) {
 	}
 }
 
+func TestSearchFindsLabels(t *testing.T) {
+	labeled := EntryOf(&transfer.State{Spec: request.Spec{ID: "a", Labels: map[string]string{"team": "blue", "site": "x=y"}}})
+	plain := EntryOf(&transfer.State{Spec: request.Spec{ID: "b"}})
+	for search, want := range map[string]bool{
+		"team=blue": true, "Team=BLUE": true, "team=": true, "site=x=y": true,
+		"team": false, "blue": false, "team=blu": false, "eam=blue": false, "=": false, "x=y": false, "site=x=": false, "other=": false,
+	} {
+		if got := labeled.Matches(&Query{Search: search}); got != want {
+			t.Errorf("%q finds the labeled transfer: %v, want %v", search, got, want)
+		}
+		if plain.Matches(&Query{Search: search}) {
+			t.Errorf("%q finds a transfer without labels", search)
+		}
+	}
+}
+
 // TestFiltersDoNotScan: a query visits the entries of its rarest term, and few others.
 func TestFiltersDoNotScan(t *testing.T) {
 	x := NewIndex(nil)

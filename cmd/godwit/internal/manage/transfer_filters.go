@@ -25,7 +25,7 @@ func (f *listFilters) add(cmd *cobra.Command) {
 	fs.StringVar(&f.completionGroup, "completion-group", "", "select the members of the completion group with this `ID`")
 	fs.BoolVar(&f.unacknowledged, "unacknowledged", false, "skip transfers acknowledged with 'transfer ack'")
 	fs.BoolVar(&f.attention, "needs-attention", false, "select transfers with an unacknowledged failure or warning")
-	fs.StringVar(&f.search, "search", "", "select transfers with this `text` in their ID or URLs")
+	fs.StringVar(&f.search, "search", "", "select transfers with this `text` in their ID or URLs, or as a label")
 }
 
 func (f *listFilters) request() (*pb.ListTransfersRequest, error) {

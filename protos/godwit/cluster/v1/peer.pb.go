@@ -675,6 +675,7 @@ type Update struct {
 	SealedProxyVariables []byte `protobuf:"bytes,16,opt,name=sealed_proxy_variables,json=sealedProxyVariables,proto3" json:"sealed_proxy_variables,omitempty"`
 	HasProxyVariables    bool   `protobuf:"varint,17,opt,name=has_proxy_variables,json=hasProxyVariables,proto3" json:"has_proxy_variables,omitempty"`
 	RetryForMs           *int64 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3,oneof" json:"retry_for_ms,omitempty"`
+	NameLater            bool   `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3" json:"name_later,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -840,6 +841,13 @@ func (x *Update) GetRetryForMs() int64 {
 		return *x.RetryForMs
 	}
 	return 0
+}
+
+func (x *Update) GetNameLater() bool {
+	if x != nil {
+		return x.NameLater
+	}
+	return false
 }
 
 // GetCall requests a transfer. ExplainCall also requests the reasons why it is not running.
@@ -4364,7 +4372,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1d\n" +
 	"\n" +
 	"if_stalled\x18\x03 \x01(\bR\tifStalled\x12\x17\n" +
-	"\aby_user\x18\x04 \x01(\tR\x06byUser\"\xc0\x06\n" +
+	"\aby_user\x18\x04 \x01(\tR\x06byUser\"\xe0\x06\n" +
 	"\x06Update\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +
@@ -4392,7 +4400,9 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x16sealed_proxy_variables\x18\x10 \x01(\fR\x14sealedProxyVariables\x12.\n" +
 	"\x13has_proxy_variables\x18\x11 \x01(\bR\x11hasProxyVariables\x12&\n" +
 	"\fretry_for_ms\x18\xc8\x01 \x01(\x03H\x06R\n" +
-	"retryForMs\x88\x01\x01B\v\n" +
+	"retryForMs\x88\x01\x01\x12\x1e\n" +
+	"\n" +
+	"name_later\x18\xe6\x01 \x01(\bR\tnameLaterB\v\n" +
 	"\t_priorityB\a\n" +
 	"\x05_costB\r\n" +
 	"\v_rate_limitB\b\n" +
