@@ -91,6 +91,7 @@ install_servers() {
 		proftpd:proftpd-core /usr/lib/proftpd/mod_tls.so:proftpd-mod-crypto '/usr/lib/*/libnss_wrapper.so:libnss-wrapper'
 		'/usr/lib/*/libsodium.so.23:libsodium23' # for Pure-FTPd
 		'/usr/lib/postgresql/*/bin/initdb:postgresql' pgbouncer:pgbouncer promtool:prometheus chromium:chromium docker:docker.io
+		openssl:openssl pk12util:libnss3-tools # for a client certificate in the browser
 		ip:iproute2 nft:nftables strace:strace ffprobe:ffmpeg busybox:busybox-static script:bsdutils
 		gpg:gpg gpg-agent:gpg-agent mandoc:mandoc zsh:zsh
 		busctl:systemd dbus-daemon:dbus-daemon /usr/lib/python3/dist-packages/dbusmock:python3-dbusmock

@@ -30,6 +30,9 @@ const unusedFeatures = "Translate,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOm
 var browser chromium
 
 type chromium struct {
+	// options are added to the usual ones.
+	options []chromedp.ExecAllocatorOption
+
 	once sync.Once
 	ctx  context.Context
 	stop context.CancelFunc
@@ -55,7 +58,7 @@ func (b *chromium) start(t *testing.T) {
 	b.once.Do(func() {
 		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox, chromedp.WSURLReadTimeout(waitTimeout),
 			chromedp.DisableGPU, chromedp.Flag("disable-features", unusedFeatures), chromedp.Flag("disable-site-isolation-trials", true))
-		allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
+		allocator, stop := chromedp.NewExecAllocator(context.Background(), append(options, b.options...)...)
 		ctx, closeTab := chromedp.NewContext(allocator)
 		b.ctx = ctx
 		b.stop = func() { closeTab(); stop() }

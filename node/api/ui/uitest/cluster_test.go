@@ -10,6 +10,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -95,6 +97,15 @@ func TestDrainFromThePage(t *testing.T) {
 	p.press("Drain")
 	p.shows(".outcome", "Drain n2: done")
 	p.shows(nodeCard("n1"), "1024 shards")
+	p.shows(".top", "1 of 2 nodes")
+	p.press("Cordon n1")
+	p.shows(".top", "No job can start")
+	p.pictures("cordoned")
+	p.do(chromedp.EmulateViewport(320, 640))
+	p.fits()
 	p.press("Uncordon n2")
 	p.shows(".outcome", "Uncordon n2: done")
+	p.shows(".top", "1 of 2 nodes")
+	p.press("Uncordon n1")
+	p.until(`document.querySelector('.top .tag.ok')?.innerText === '2 nodes'`)
 }

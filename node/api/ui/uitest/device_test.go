@@ -3,6 +3,13 @@
 package uitest
 
 import (
+	"bytes"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"testing"
@@ -71,4 +78,53 @@ func TestUploadReplacesOnlyWhatItHasShown(t *testing.T) {
 	p.goTo("#/transfers?search=" + name)
 	p.press(fresh)
 	p.shows("h1", fresh)
+}
+
+// A proxy holds back the second half of the file.
+func TestUploadShowsItsProgress(t *testing.T) {
+	t.Parallel()
+	const size = 64 << 20 // more than the buffers of the connections hold
+	s := sharedServer(t)
+	name := unique("large")
+	target, err := url.Parse(s.url)
+	check(t, err)
+	released := make(chan struct{})
+	forward := httputil.NewSingleHostReverseProxy(target)
+	forward.ErrorLog = log.New(io.Discard, "", 0) // the browser aborts its streams
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPut {
+			var half bytes.Buffer
+			_, _ = io.CopyN(&half, r.Body, size/2)
+			select {
+			case <-released:
+			case <-t.Context().Done():
+			}
+			r.Body = io.NopCloser(io.MultiReader(&half, r.Body))
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(func() {
+		proxy.CloseClientConnections()
+		proxy.Close()
+	})
+	p := visit(t, &server{url: proxy.URL}, "#/activity?search="+name)
+	p.press("New")
+	p.fill("destination", s.files+"/"+name)
+	p.do(evaluate(`{
+		const dataTransfer = new DataTransfer();
+		dataTransfer.items.add(new File([new Uint8Array(%d)], %q));
+		document.querySelector('dialog').dispatchEvent(new DragEvent('drop', { dataTransfer }));
+	}`, size, name))
+	p.press("Upload")
+	p.until(`/[4-9]\d%% of 64.0 MiB/.test(document.querySelector('dialog footer').innerText)`)
+	p.pictures("uploading")
+	p.press("Continue in the background")
+	p.until(`document.querySelector('.running-rows progress')?.position >= 0.4`)
+	p.pictures("uploading-row")
+	p.press(name)
+	p.shows(".head .badge", "Uploading")
+	p.until(`parseInt(document.querySelector('.figures dd')?.innerText) >= 40`)
+	p.wantControls(".head .buttons", "Edit", "Cancel")
+	close(released)
+	p.shows(".head .badge", "Completed")
 }

@@ -172,7 +172,7 @@ func TestRowsOfGroupsWithFailedMembers(t *testing.T) {
 	p.press("Members of lenient")
 	p.sectionLists("Recently finished", "whole", "lenient", "lenient-a", "lenient-missing", "lone")
 	p.rowShows("strict", "Failed")
-	p.keepsRowsInOrder("groups", ":not(.quiet)", ".quiet:not(:last-child)")
+	p.keepsRowsInOrder("groups", ":not(.quiet)", ".quiet:nth-last-child(2)")
 
 	strict, err := s.WaitCompletionGroup(t.Context(), "strict", nil)
 	check(t, err)
@@ -226,7 +226,7 @@ func TestRowsOfGroupsWithFailingWebhooks(t *testing.T) {
 	s.enabledGroup(t, &pb.CompletionGroup{Id: "twice", Webhook: &pb.Webhook{Url: origin + "/hook"}}, origin, "a", "missing")
 	p := visit(t, s, "")
 	p.sectionLists("Needs attention", "twice", "twice-missing")
-	p.keepsRowsInOrder("webhooks", ":not(.quiet)", ".quiet:not(:last-child)")
+	p.keepsRowsInOrder("webhooks", ":not(.quiet)", ".quiet:nth-last-child(2)")
 	p.sectionLists("Running", "once")
 	for _, id := range []string{"once", "twice"} {
 		for _, text := range []string{"The task is failing", "503", "it will be tried again in "} {

@@ -127,3 +127,30 @@ func TestTypingBeforeNewHasOpenedIsNoShortcut(t *testing.T) {
 	p.keys("x")
 	p.shows(".bulk", "1 selected")
 }
+
+func TestFocusOutlastsItsButton(t *testing.T) {
+	t.Parallel()
+	origin, _ := stalling(t)
+	s := newServer(t, "n1")
+	s.download(t, "film", origin.URL("/film"), "film")
+	p := visit(t, s, "#/transfers/film")
+	enter := func(name string) {
+		p.until(`((found) => (found?.focus(), found))(%s)`, control(name))
+		p.keys(kb.Enter)
+	}
+	enter("Pause film")
+	p.focuses("Resume film")
+	p.keys(kb.Enter)
+	p.focuses("Pause film")
+
+	p.goTo("#/activity")
+	p.shows(".running-rows", "film")
+	enter("Pause film")
+	p.rowShows("film", "Paused")
+	p.focuses("film")
+	p.goTo("#/activity?section=attention")
+	p.shows(".tabs [aria-current]", "Attention")
+	enter("Resume film")
+	p.shows("main", "Nothing needs attention")
+	p.until(`document.activeElement.id === 'main'`)
+}

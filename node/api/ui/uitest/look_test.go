@@ -10,10 +10,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/accessibility"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
@@ -27,8 +29,9 @@ const previewScreen = "files/sync?from=lab:results/&to=archive:2026/"
 var screens = map[string]string{
 	"activity": "Needs your approval", "activity?kind=transfers": "film.mp4", "activity?search=nothing": "Nothing matches",
 	"activity?search=team=web": "ubuntu", "transfers/failed": "History", "transfers/running": "What happens next", "add": "Destination",
-	"sets/nightly": "Completion group", "groups/images": "Transfer group",
-	"syncs/photos": "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",
+	"sets/nightly": "Completion group", "groups/images": "missing.tar.gz", "sets/retried": "retried-r1",
+	"transfers/tomorrow": "Scheduled",
+	"syncs/photos":       "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",
 	"warm/models": "weights.bin", "cluster": "GiB used", "remotes": "read-only",
 	"files?from=lab:results/&to=archive:2026/": "summary.pdf", previewScreen: "A dry run comes first",
 }
@@ -50,7 +53,20 @@ func newFullServer(t *testing.T) *server {
 	_, err = s.Create(t.Context(), running, true)
 	check(t, err)
 	s.download(t, "paused", origin.URL("/weights.safetensors"), "weights.safetensors")
-	s.download(t, "failed", origin.URL("/missing"), "missing.tar.gz")
+	failed := s.transfer("failed", origin.URL("/missing"), "missing.tar.gz")
+	failed.Group = "images"
+	_, err = s.Create(t.Context(), failed, true)
+	check(t, err)
+	tomorrow := s.transfer("tomorrow", origin.URL("/tomorrow"), "tomorrow.iso")
+	tomorrow.StartTime = timestamppb.New(time.Now().Add(24 * time.Hour))
+	_, err = s.Create(t.Context(), tomorrow, true)
+	check(t, err)
+	notifications := []*pb.Notification{{Channel: "log", Failure: "{id}: {failed} of {total} failed"}}
+	s.enabledGroup(t, &pb.CompletionGroup{Id: "retried", Notifications: notifications}, groupOrigin(t), "a", "missing")
+	_, err = s.WaitCompletionGroup(t.Context(), "retried", nil)
+	check(t, err)
+	_, err = s.RetryCompletionGroup(t.Context(), "retried")
+	check(t, err)
 	s.idle(t, "idle", "later.bin")
 	_, err = s.Create(t.Context(), s.transfer(syncid.Of("archive", "film.mp4"), origin.URL("/film.mp4"), "2026/may/film.mp4"), false)
 	check(t, err)
@@ -100,7 +116,7 @@ func TestEveryScreen_Long(t *testing.T) {
 			p.fits()
 			faults := value[[]string](p, poorContrast)
 			if hasAxe && look.axe {
-				faults = append(faults, value[[]string](p, seriousFindings)...)
+				faults = append(faults, value[[]string](p, violations)...)
 			}
 			for _, fault := range faults {
 				t.Errorf("%s at %d px, %s: %s", name, look.width, look.theme, fault)
@@ -124,6 +140,10 @@ func TestEveryScreen_Long(t *testing.T) {
 		}
 		inspect(strings.NewReplacer("/", "-", "?", "-", "=", "-", "&", "-", ":", "").Replace(address))
 	}
+	open("transfers/failed")
+	p.press("Edit missing.tar.gz")
+	p.shows("dialog", "Name the file after the new URL")
+	inspect("edit")
 	open("activity")
 	p.press("Members of nightly")
 	p.press("Select later.bin")
@@ -158,9 +178,8 @@ func (p *tab) loadAxe() (loaded bool) {
 	return err == nil
 }
 
-// seriousFindings runs axe-core. It must not load the style sheets again, which the content policy forbids.
-const seriousFindings = `axe.run({ preload: false, resultTypes: ['violations'] }).then(({ violations }) => violations
-	.filter(({ impact }) => impact === 'serious' || impact === 'critical')
+// violations runs axe-core. It must not load the style sheets again, which the content policy forbids.
+const violations = `axe.run({ preload: false, resultTypes: ['violations'] }).then(({ violations }) => violations
 	.flatMap(({ id, nodes }) => nodes.map((node) => id + ': ' + node.html + ': ' + node.failureSummary)))`
 
 // crampedNumbers puts the widest values into a running row, and returns the values that do not fit.

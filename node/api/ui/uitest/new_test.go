@@ -150,7 +150,7 @@ func TestNewShowsEachErrorAtItsField(t *testing.T) {
 		{"", "headers", "no colon"},
 		{"", "destination", "/not-below-a-root/"},
 		{"", "group", "not a name"},
-		{"", "completionGroup", "missing"},
+		{"", "completionGroup", "not a name"},
 		{"webhook", "webhook", "gopher://127.0.0.1/"},
 		{"channel", "channel", "missing"},
 		{"exec", "exec", "missing"},

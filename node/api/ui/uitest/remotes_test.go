@@ -6,10 +6,12 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"testing"
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
@@ -160,4 +162,32 @@ func TestRemoteShowsTheTestOfItsDialog(t *testing.T) {
 	p.until(`((box) => (box?.click(), box))(document.querySelector('[name=untested]'))`)
 	p.press("Save")
 	p.rowShows(name, "Not tested")
+}
+
+func TestCopyFromOpenSSHToVersity(t *testing.T) {
+	t.Parallel()
+	speedtest.Program(t, "sshd")
+	sshd, err := sftptest.StartOpenSSH(t.TempDir())
+	check(t, err)
+	t.Cleanup(sshd.Close)
+	partner := &server{files: t.TempDir()}
+	partner.write(t, "out/t 12:30.log")
+	s3 := s3test.StartVersity(t)
+	bucket := &server{files: filepath.Join(s3.Dir, s3.Bucket(t, "data"))}
+	p := visit(t, newServer(t, "n1"), "#/remotes")
+	p.addRemote("box", "sftp://"+sshd.Addr+partner.files+"/", map[string]string{"user": sshd.User, "secret.privateKey": sshd.Key, "hostKey": sshd.HostKey})
+	p.addRemote("lake", "s3://data/", map[string]string{
+		"s3.endpoint": s3.Endpoint, "secret.accessKeyId": s3test.AccessKey, "secret.secretAccessKey": s3test.SecretKey,
+	})
+	p.goTo("#/files?from=box:out&to=lake:")
+	p.upload("sent.txt")
+	p.shows(".outcome", "Uploaded 1 of 1")
+	p.press("Copy …")
+	p.press("Copy now")
+	p.shows(".summary", "Completed")
+	bucket.wantFiles(t, "", map[string]string{"t 12:30.log": "out/t 12:30.log", "sent.txt": "uploaded"})
+	p.goTo("#/files?from=lake:")
+	if got := p.save("sent.txt"); got != "uploaded" {
+		t.Errorf("the saved object has %q", got)
+	}
 }

@@ -92,3 +92,42 @@ func TestSlowReadGetsOneLongTimeout(t *testing.T) {
 		t.Errorf("the reads had the timeouts %s, want %s", got, want)
 	}
 }
+
+func TestNewGivesUpOnAFrozenNode(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	site := folderServer(t, nil).GetUrl()
+	p := visit(t, s, "#/add")
+	p.fill("destination", s.files+"/")
+	p.do(evaluate(controlTimeouts))
+	check(t, s.process.Process.Signal(syscall.SIGSTOP))
+	for _, urls := range []string{site + "a.iso", site + "b.iso\n" + site + "c.iso"} {
+		p.fill("urls", urls)
+		p.press("Download")
+		p.until(`elapse(), document.querySelector('dialog [role=alert]')?.innerText.includes('not responding')`)
+		p.wantValue("urls", urls)
+	}
+	check(t, s.process.Process.Signal(syscall.SIGCONT))
+	p.press("Download")
+	p.shows(".figures", "2 of 2 transfers")
+}
+
+func TestSlowActionWaitsWhileTheServerResponds(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "#/remotes")
+	p.shows("h1", "Remotes")
+	got := value[string](p, `import('./lib/api.js').then(({ whileResponding }) => {
+		let probes = 0;
+		const { promise, resolve } = Promise.withResolvers();
+		window.setTimeout = new Proxy(setTimeout, { apply: (real, self, [f, ms]) => real(f, ms === 5000 && f.name === 'probe' ? 0 : ms) });
+		window.fetch = new Proxy(fetch, { apply: async (real, self, [url, init]) => {
+			const response = await real(url, init);
+			if (url.pathname.endsWith('livez') && response.ok && ++probes === 10) resolve('done');
+			return response;
+		} });
+		return whileResponding(promise);
+	})`)
+	if got != "done" {
+		t.Errorf("the action has the result %q", got)
+	}
+}

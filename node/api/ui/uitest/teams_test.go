@@ -169,3 +169,18 @@ func TestOperatorSeesAllNamespaces(t *testing.T) {
 	p.goTo("#/syncs/mirror")
 	p.shows("main", "Configured by\nroot")
 }
+
+func TestAnyWrongTokenIsRejected(t *testing.T) {
+	t.Parallel()
+	s, _ := newTeamServer(t)
+	p := visit(t, s, "")
+	for _, wrong := range []string{"“" + testToken + "”", "пароль", testToken + "\u200b", "🔑", "a\x1bb"} {
+		p.until(`((box) => (box?.click(), box))(document.querySelector('[name=remember]'))`)
+		p.signIn(wrong)
+		p.shows("dialog", "rejected this token")
+		p.load(`location.reload()`)
+		p.shows("dialog", "rejected this token")
+	}
+	p.signIn(" " + testToken + " ")
+	p.shows("tbody", "default.bin")
+}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"godwit/internal/faulttest"
 	pb "godwit/protos/godwit/v1"
@@ -251,4 +252,71 @@ func TestStartOfAMoveAsksFirst(t *testing.T) {
 	}
 	p.press("Start")
 	p.shows(".badge", "Completed")
+}
+
+func TestCorrectedURLNamesTheFile(t *testing.T) {
+	t.Parallel()
+	site := folderServer(t, nil).GetUrl()
+	s := sharedServer(t)
+	folder := unique("typo")
+	s.write(t, folder+"/taken.pdf")
+	s.download(t, folder+"-a", site+"404-reprot.pfd", folder+"/404-reprot.pfd")
+	s.download(t, folder+"-b", site+"404-other.pfd", folder+"/chosen.pdf")
+	s.download(t, folder+"-c", site+"404-taken.pfd", folder+"/404-taken.pfd")
+	p := visit(t, s, "#/activity?search="+folder)
+	for _, c := range []struct{ before, corrected, after, result string }{
+		{"404-reprot.pfd", "report.pdf", "report.pdf", "Completed"},
+		{"chosen.pdf", "other.pdf", "chosen.pdf", "Completed"},
+		{"404-taken.pfd", "taken.pdf", "404-taken.pfd", "exists"},
+	} {
+		p.press("Edit " + c.before)
+		p.fill("url", site+c.corrected)
+		p.press("Save")
+		p.rowShows(c.after, c.result)
+	}
+	s.wantFiles(t, "", map[string]string{
+		folder + "/report.pdf": "report.pdf", folder + "/404-reprot.pfd": "", folder + "/chosen.pdf": "other.pdf", folder + "/taken.pdf": folder + "/taken.pdf",
+	})
+}
+
+func TestStartTimeIsLocal(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("later")
+	p := visit(t, s, "#/add", inTimeZone("Asia/Kathmandu"))
+	defer p.do(inTimeZone(""))
+	schedule := func(urls string) {
+		p.fill("urls", urls)
+		p.fill("destination", s.files+"/"+name+"/")
+		p.fill("schedule", "later")
+		p.fill("startTime", time.Now().AddDate(0, 0, 3).Format(time.DateOnly)+"T08:00")
+		p.press("Download")
+	}
+	schedule(nowhere + name + ".iso")
+	p.shows(".head .badge", "Scheduled")
+	p.shows(".reasons", "at 08:00.")
+	p.goTo("#/activity?search=" + name)
+	p.rowShows(name, "Scheduled · starts")
+	p.rowShows(name, "at 08:00")
+
+	p.press("New")
+	schedule(nowhere + "a.iso\n" + nowhere + "b.iso")
+	p.shows(".members", "at 08:00")
+	p.shows(".head .badge", "Scheduled")
+	group := p.text("h1")
+	p.goTo("#/activity?kind=groups&search=" + group)
+	p.sectionLists("Scheduled", group)
+	p.rowShows(group, "at 08:00")
+
+	const wait = `import('./transfers/describe.js').then(({ why }) => why({ waitReason: %q, retryTime: '2020-01-02T02:15:00Z' }))`
+	for reason, want := range map[string]string{
+		"paused until 02:15 UTC":                    "08:00",
+		"paused until Thu 2 Jan 02:15 UTC":          "08:00",
+		"blocked, until 2020-01-02T02:15:00Z":       "08:00:00",
+		"a folder at 2020-01-02T02:15:00Z/ is full": "2020-01-02T02:15:00Z/ is full",
+	} {
+		if got := value[string](p, wait, reason); !strings.HasSuffix(got, want) {
+			t.Errorf("%q is shown as %q, want %q at its end", reason, got, want)
+		}
+	}
 }

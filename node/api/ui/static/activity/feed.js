@@ -3,6 +3,8 @@
 // them from memory, so they are also polled. Warm sets are not, because their list is read from the state store.
 
 import { finishedMembers, isDelivering, withTask } from '../groups/describe.js';
+import { completionMembers, queueMembers } from '../groups/load.js';
+import { allRounds, combined } from '../groups/retries.js';
 import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
 import { loadModule } from '../lib/page.js';
 import { observe } from '../lib/rate.js';
@@ -16,7 +18,7 @@ const idlePoll = 10_000; // ms between two reads of syncs and groups that are at
 const maxPause = 4000; // ms after a slow read, which may only have waited for one silent node
 const maxWork = 1000; // of each kind, which is the largest page of the API
 const maxMembers = 100;
-const maxMeasured = 5; // completion groups whose bars count bytes
+const maxMeasured = 10; // completion groups whose members are listed
 
 // The lists of syncs and groups, by the field of their response.
 const workLists = {
@@ -135,8 +137,7 @@ async function loadWork(page, _, signal) {
   const responses = await Promise.all(Object.keys(workLists).map((field) => listWork(field, page.query.search, signal)));
   const { tasks } = may(listTasks) ? await call(listTasks, { pageSize: maxWork, needsAttention: true }, signal) : { tasks: [] };
   const work = Object.assign({ tasks }, ...responses);
-  work.completionGroups = await withFailingTasks(work.completionGroups, signal);
-  await measureGroups(work.completionGroups, signal);
+  work.completionGroups = await currentGroups(await withFailingTasks(work.completionGroups, signal), signal);
   page.work = { ...page.work, ...work };
   page.workIsCut = responses.some((response) => response.nextPageToken);
   for (const sync of page.work.syncs.filter(isRunning)) observe(sync);
@@ -150,13 +151,15 @@ async function withFailingTasks(groups, signal) {
   return groups.map((g) => withTask(g, byID.get(g.task?.id)));
 }
 
-// measureGroups lists the members of the newest running groups. No other list has the sizes of their finished members.
-async function measureGroups(groups, signal) {
-  const isMeasurable = (g) => g.status === 'ENABLED' && g.members.total <= maxMembers;
-  await Promise.all(groups.filter(isMeasurable).slice(0, maxMeasured).map(async (g) => {
-    const list = await loadMembers({ completionGroup: g.id }, signal);
-    g.listed = list.transfers;
-  }));
+// currentGroups combines groups with their retries. It lists the members of the newest ones that run, because no other list
+// has the sizes of their finished members, and of those with failed members, which may have been retried singly.
+function currentGroups(groups, signal) {
+  const all = allRounds(groups);
+  const running = all.filter((rounds) => rounds.at(-1).status === 'ENABLED');
+  const failed = all.filter((rounds) => rounds.at(-1).members.failed > 0 && rounds[0].members.total <= maxMembers);
+  const measured = [...new Set([...running, ...failed])].slice(0, maxMeasured);
+  const current = async (rounds) => combined(rounds, measured.includes(rounds) ? await completionMembers(rounds, maxMembers, signal) : {});
+  return Promise.all(all.map(current));
 }
 
 async function loadWarmSets(page, _, signal) {
@@ -188,21 +191,17 @@ const intervalOf = (fields) => ({ work }) => {
   return 2000 * Math.max(1, items / 100);
 };
 
-// loadMembers returns the first members of a completion group, or those of a transfer group in the order in which they run.
-async function loadMembers({ completionGroup, group }, signal) {
-  if (completionGroup) return listTransfers({ completionGroup, pageSize: maxMembers }, signal);
-  const { members } = await call('GroupService/GetGroup', { name: group }, signal);
-  const list = await listTransfers({ group, status: 'IDLE,QUEUED,RUNNING,PAUSED', pageSize: maxMembers }, signal);
-  const place = new Map(members.order.map((member, i) => [member, i]));
-  list.transfers.sort((a, b) => (place.get(a.id) ?? place.size) - (place.get(b.id) ?? place.size));
-  return list;
+async function loadMembers({ work }, { completionGroup, group }, signal) {
+  if (group) return queueMembers(await call('GroupService/GetGroup', { name: group }, signal), maxMembers, signal);
+  const g = work.completionGroups.find(({ id }) => id === completionGroup);
+  return g ? completionMembers(g.rounds, maxMembers, signal) : { listed: [] };
 }
 
 async function loadParts(page, _, signal) {
   const parts = new Map();
   await Promise.all([...page.unfolded].map(async ([key, filter]) => {
     try {
-      parts.set(key, await loadMembers(filter, signal));
+      parts.set(key, (await loadMembers(page, filter, signal)).listed);
     } catch (error) {
       if (!(error instanceof Failure) || error.transient) throw error;
       page.unfolded.delete(key); // the group was deleted
@@ -211,7 +210,7 @@ async function loadParts(page, _, signal) {
   page.parts = parts;
 }
 
-const partsDue = ({ parts }) => ([...parts.values()].some((list) => list.transfers.some(isRunning)) ? 0 : Infinity);
+const partsDue = ({ parts }) => ([...parts.values()].some((listed) => listed.some(isRunning)) ? 0 : Infinity);
 
 async function loadFiles(page, _, signal) {
   const { findFiles, fileRow } = await loadModule('./activity/files.js'); // only a search needs this code

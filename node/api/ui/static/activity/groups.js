@@ -1,14 +1,17 @@
 // Completion groups and transfer groups as rows of Activity. A group shows some of its running members, and unfolds into all.
 
 import {
-  completionStatus, finishedMembers, groupButton, groupEnded, groupPercent, limitOf, nextAttempt, outcome, pauseButton, queueStatus, retryButton,
+  completionStatus, deleteButton, enableButton, finishedMembers, groupEnded, groupPercent, limitOf, nextAttempt, outcome, pauseButton, queueStatus,
+  retryButton, startTimeOf,
 } from '../groups/describe.js';
 import { explain } from '../lib/advice.js';
+import { dateText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { count, tally } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { polledRate } from '../lib/rate.js';
 import { address } from '../lib/widgets.js';
+import { pageOrigin } from '../syncs/describe.js';
 import { meter, remark, share } from './cells.js';
 import { taskActions } from './tasks.js';
 import { transferRow } from './transfers.js';
@@ -16,16 +19,19 @@ import { transferRow } from './transfers.js';
 const maxRunning = 3; // members below a folded group
 const maxUnfolded = 20;
 
-function runningMembers({ lists }, field, name) {
-  return (lists.active ?? lists.page).transfers.filter((t) => t[field] === name && t.status === 'RUNNING');
+function runningMembers({ lists }, field, names) {
+  return (lists.active ?? lists.page).transfers.filter((t) => names.includes(t[field]) && t.status === 'RUNNING');
 }
 
-// withMembers completes the row of a group. filter selects its transfers.
-function withMembers(page, row, filter, total) {
-  const [[field, name]] = Object.entries(filter);
-  const running = runningMembers(page, field, name);
+const roundIDs = (g) => g.rounds.map(({ id }) => id);
+
+// withMembers completes the row of a group. Its transfers have one of the names in their field, and the first is its own.
+function withMembers(page, row, field, names, total) {
+  const [name] = names;
+  const filter = { [field]: name };
+  const running = runningMembers(page, field, names);
   const unfolded = page.unfolded.has(row.key);
-  const listed = unfolded && page.parts.get(row.key)?.transfers;
+  const listed = unfolded && page.parts.get(row.key);
   const brief = page.query.flat ? [] : running.toReversed().slice(0, maxRunning);
   const rates = running.map(polledRate).filter((value) => value !== undefined);
   const nodes = [...new Set(running.map((t) => t.owner?.node))];
@@ -41,11 +47,11 @@ function withMembers(page, row, filter, total) {
     name,
     kind: 'Group',
     kinds: ['groups'],
-    texts: [],
+    texts: names,
     rate: rates.length > 0 ? rates.reduce((sum, value) => sum + value) : undefined,
     node: nodes.length > 1 ? count(nodes.length, 'node') : nodes[0],
     members: (listed ? listed.slice(0, maxUnfolded) : brief).map((t) => transferRow(page, t)),
-    moreMembers: more && h('a', { class: 'link', href: address('activity', null, filter) }, `Show all transfers of ${name}`),
+    moreMembers: more && h('a', { class: 'link', href: names.length > 1 ? row.href : address('activity', null, filter) }, `Show all transfers of ${name}`),
     toggle: total > 0 && toggle,
     wraps: true,
   };
@@ -67,7 +73,7 @@ function taskTag(g) {
 // A member that finishes leaves the list of running transfers before the group is read again. Until then, the bar keeps
 // its value instead of falling back.
 function reachedPercent(page, g) {
-  g.reached = Math.max(g.reached ?? 0, groupPercent(g, g.listed ?? runningMembers(page, 'completionGroup', g.id)));
+  g.reached = Math.max(g.reached ?? 0, groupPercent(g, g.listed && !g.cut ? g.listed : runningMembers(page, 'completionGroup', roundIDs(g))));
   return g.reached;
 }
 
@@ -76,29 +82,23 @@ function completionState(page, g, status) {
   const finished = finishedMembers(g);
   const losses = tally({ failed, canceled });
   const whole = [count(total, 'transfer'), losses].filter(Boolean).join(', ');
-  if (g.status === 'OPEN') return remark(status, whole);
+  if (g.status === 'OPEN' || status === 'Paused') return remark(status, whole);
+  if (status === 'Scheduled') return remark(status, `starts ${dateText(startTimeOf(g))}`, whole);
   if (status === 'Running') return meter(g.id, reachedPercent(page, g), share(finished, whole));
   const problem = g.task && g.task.status !== 'SUCCEEDED' && (g.attention ?? g.task.error ?? g.error);
   if (problem) return remark(status, explain(problem), nextAttempt(g.task), losses && outcome(g));
   return remark(status, outcome(g));
 }
 
-const deletion = { text: 'This deletes the record of the group. Its transfers and their files are kept.' };
-
-function completionActions(page, g, section, retried) {
+function completionActions(page, g, section) {
   if (g.task && g.attention) return taskActions(page, g.task, g.id);
-  return [
-    g.status === 'OPEN' && groupButton(page, g, 'Enable'),
-    !retried && retryButton(page, g),
-    groupEnded(g) && section === 'attention' && groupButton(page, g, 'Delete', deletion),
-  ];
+  return [enableButton(page, g), retryButton(page, g), groupEnded(g) && section === 'attention' && deleteButton(page, g)];
 }
 
 const enableTime = (g) => g.autoEnableAfter && new Date(Date.parse(g.createTime) + 1000 * parseFloat(g.autoEnableAfter)).toISOString();
 
 export function completionRow(page, g) {
-  const { completionGroups, warmSets } = page.work;
-  const retried = g.members.failed > 0 && completionGroups.some(({ parent }) => parent === g.id);
+  const { warmSets } = page.work;
   const [section, tone, status] = completionStatus(g);
   return withMembers(page, {
     key: `sets/${g.id}`,
@@ -111,9 +111,9 @@ export function completionRow(page, g) {
     route: taskTag(g),
     state: completionState(page, g, status),
     created: g.createTime,
-    time: section === 'scheduled' ? enableTime(g) : g.finishTime ?? g.createTime,
-    actions: completionActions(page, g, section, retried),
-  }, { completionGroup: g.id }, g.members.total);
+    time: section === 'scheduled' ? startTimeOf(g) ?? enableTime(g) : g.finishTime ?? g.createTime,
+    actions: completionActions(page, g, section),
+  }, 'completionGroup', roundIDs(g), g.members.total);
 }
 
 export function queueRow(page, g) {
@@ -123,6 +123,8 @@ export function queueRow(page, g) {
   const counts = tally({ running, queued, paused });
   return withMembers(page, {
     key: `groups/${g.name}`,
+    // The downloads that this page runs in order also have a completion group, whose row stands for both.
+    minor: g.labels.origin === pageOrigin && section !== 'attention',
     queue: section === 'running' ? g.name : undefined,
     section,
     href: address('groups', g.name),
@@ -133,5 +135,5 @@ export function queueRow(page, g) {
     created: g.createTime,
     time: section === 'scheduled' ? undefined : g.updateTime,
     actions: [pauseButton(page, g)],
-  }, { group: g.name }, total);
+  }, 'group', [g.name], total);
 }

@@ -38,7 +38,6 @@ export function parseQuery(params) {
   query.paged = query.kind === 'transfers' || query.section !== '';
   // A search and the list of transfers show each file, also of a sync or a group.
   query.flat = query.kind === 'transfers' || search !== '';
-  query.label = /^[^=\s]+=/.test(search) ? search : ''; // the search may mean this label
   return query;
 }
 
@@ -53,7 +52,7 @@ export const anyStatus = { status: '', needsAttention: '', attentionCode: '' };
 // listsOf returns the requests for transfers by name. Their number and size never depend on the amount of
 // work. The first one has the running transfers.
 export function listsOf(query) {
-  const { kind, section, search, orderBy, pageToken, filter, skip, paged, flat, label } = query;
+  const { kind, section, search, orderBy, pageToken, filter, skip, paged, flat } = query;
   const request = (own) => ({ pageSize: overviewSize, ...own, search, orderBy: orderBy || own.orderBy || 'create_time desc' });
   const topLevel = !flat;
   // The figure on top counts these, whatever the address selects.
@@ -76,7 +75,6 @@ export function listsOf(query) {
     errors: request({ needsAttention: true }),
     ended: request({ ...sections.ended.filter, topLevel }),
     ...((search || orderBy) && { waiting: request({ status: held.status, topLevel }) }),
-    ...(label && { labeled: { ...request({ labels: label }), search: '' } }),
     held,
   };
 }

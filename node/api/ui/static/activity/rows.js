@@ -3,10 +3,10 @@
 // A row has a key, a section, a name with its href and note, a kind, a tone and a status for its icon, the contents
 // route and state, a rate, the time left, a node and its formerNode, actions, and for sorting the time of its creation,
 // the time that its section shows, and a size. The row of a transfer has that transfer. Other rows have the kinds that
-// select them, and further texts for the search. A group has members, which are rows too, and a toggle that shows them.
+// select them, and texts and labels for the search. A group has members, which are rows too, and a toggle that shows them.
 // The state of a row that wraps is never cut.
 
-import { labelTexts } from '../lib/format.js';
+import { isUploading } from '../transfers/describe.js';
 import { completionRow, queueRow } from './groups.js';
 import { pageSize, sections } from './query.js';
 import { syncRow, warmRow } from './syncs.js';
@@ -37,33 +37,40 @@ const usualOrders = {
   ended: descending(byTime),
 };
 
-const withLabels = (row, { labels }) => ({ ...row, texts: [...row.texts, ...labelTexts(labels)] });
+const withLabels = (row, work) => ({ ...row, labels: work?.labels });
 
 // workRows returns the rows of everything but transfers, whatever the address selects.
 export function workRows(page) {
   const { syncs, completionGroups, groups, warmSets, tasks } = page.work;
   const ofGroups = new Set(completionGroups.map((group) => group.task?.id)); // the row of a group stands for its task
   return [
-    ...syncs.map((sync) => syncRow(page, sync)),
-    ...warmSets.map((set) => warmRow(page, set)),
+    ...syncs.map((sync) => withLabels(syncRow(page, sync), sync.template)),
+    ...warmSets.map((set) => withLabels(warmRow(page, set), set.download)),
     ...completionGroups.map((group) => withLabels(completionRow(page, group), group)),
     ...groups.map((group) => withLabels(queueRow(page, group), group)),
     ...tasks.filter(({ id }) => !ofGroups.has(id)).map((task) => taskRow(page, task)),
   ];
 }
 
+// A search names a label as for transfers: key=value, or key= for any value.
 function selects({ kind, search }, row) {
-  const found = [row.name, ...row.texts].join('\n').toLowerCase().includes(search.toLowerCase());
+  const text = search.toLowerCase();
+  const isLabel = ([key, value]) => [`${key}=`, `${key}=${value}`].some((label) => label.toLowerCase() === text);
+  const found = [row.name, ...row.texts].join('\n').toLowerCase().includes(text) || Object.entries(row.labels ?? {}).some(isLabel);
   return found && (kind ? row.kinds.includes(kind) : search || !row.minor);
 }
 
 // ownTransfers returns the transfers that have a row of their own. One may be in several lists, of which the first is the latest.
 function ownTransfers({ query, lists }) {
   const latest = (t) => lists.active?.transfers.find(({ id }) => id === t.id) ?? t;
-  if (query.paged || query.kind) return [lists.page, lists.withWarning].flatMap((list) => list?.transfers.map(latest) ?? []);
-  const { active, running, queued, errors, ended, labeled, held, waiting = held } = lists;
+  if (query.paged || query.kind) {
+    const isAllRunning = query.section === 'running' && !query.kind && !query.search;
+    const uploading = isAllRunning ? lists.held.transfers.filter(isUploading) : []; // the server does not list these as running
+    return [...uploading, ...[lists.page, lists.withWarning].flatMap((list) => list?.transfers.map(latest) ?? [])];
+  }
+  const { active, running, queued, errors, ended, held, waiting = held } = lists;
   const topLevel = active.transfers.filter((t) => query.flat || !(t.sync || t.completionGroup));
-  const all = [...topLevel, ...[running, queued, errors, ended, waiting, labeled].flatMap((list) => list?.transfers ?? [])];
+  const all = [...topLevel, ...[running, queued, errors, ended, waiting].flatMap((list) => list?.transfers ?? [])];
   return all.filter((t, i) => all.findIndex(({ id }) => id === t.id) === i);
 }
 

@@ -26,7 +26,7 @@ const layouts = {
 };
 
 // Only a remedy is a button with text. The other buttons have these icons, by their key.
-const shapes = { Pause: 'pause', Resume: 'play', Run: 'play', Download: 'save', Acknowledge: 'x', Cancel: 'x', Delete: 'trash' };
+const shapes = { Pause: 'pause', Resume: 'play', Run: 'play', Download: 'save', Edit: 'edit', Acknowledge: 'x', Cancel: 'x', Delete: 'trash' };
 
 export function sectionTable(page, part, { first, cluster }) {
   const { name, title, rows, more } = part;

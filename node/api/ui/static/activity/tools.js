@@ -60,18 +60,11 @@ function filterTags(query) {
   });
 }
 
-// labelLink leads from a search for a label to the complete list. The overview has only the newest matches.
-function labelLink(query) {
-  const href = changed(query, { search: '', labels: query.label });
-  return query.label && h('a', { key: 'label', class: 'tag run', href }, 'All transfers with this label');
-}
-
 export function toolsView(page, attention) {
   const { query } = page;
   return h('header', { key: 'tools', class: 'tools' },
     tabs(query, attention),
     filterTags(query),
-    labelLink(query),
     h('div', { key: 'menus', class: 'menus' }, kindMenu(query), query.kind === 'transfers' && statusMenu(page), orderMenu(query)),
     h('label', { key: 'search', class: 'box' },
       icon('search'),

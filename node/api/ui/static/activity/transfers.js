@@ -2,15 +2,15 @@
 
 import { needsLogin } from '../lib/advice.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, duration, lower, secondsBetween } from '../lib/format.js';
+import { bytes, capitalized, duration, secondsBetween } from '../lib/format.js';
 import { polledRate } from '../lib/rate.js';
 import { may } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
 import { isCopyName } from '../syncs/title.js';
 import { buttons } from '../transfers/actions.js';
-import { amount, destination, done, ended, hidesProblem, isVerified, name, percent, statusText, timeLeft, total, why } from '../transfers/describe.js';
+import { amount, destination, done, ended, hidesProblem, isUploading, isVerified, name, percent, statusOf, timeLeft, total, why } from '../transfers/describe.js';
 import { downloadButton } from '../transfers/download.js';
-import { editButton, needsEdit } from '../transfers/edit.js';
+import { editButton, mayCorrectURL, needsEdit } from '../transfers/edit.js';
 import { end, isSetAside, meter, remark, remedy, route, share } from './cells.js';
 
 // A retry would only repeat these failures, or could make a server execute a request twice.
@@ -19,6 +19,7 @@ const notForRetry = ['checksum.mismatch', 'dest.exists', 'source.not_found', 'so
 function sectionOf(t) {
   if (t.attention) return 'attention';
   if (ended(t)) return 'ended';
+  if (isUploading(t)) return 'running';
   return t.status === 'IDLE' || t.status === 'PAUSED' ? 'scheduled' : 'running';
 }
 
@@ -33,7 +34,7 @@ export function transferRow(page, t) {
     note: partOf(t),
     kind: capitalized(t.kind),
     tone: toneOf(t, section),
-    status: statusText(t.status),
+    status: statusOf(t)[1],
     route: route(sourceOf(t), end({ ...t.destination, url: destination(t) })),
     state: stateOf(t, section),
     rate: polledRate(t),
@@ -49,7 +50,7 @@ export function transferRow(page, t) {
 
 function toneOf(t, section) {
   if (hidesProblem(t)) return 'attention';
-  return section === 'scheduled' ? 'scheduled' : lower(t.status);
+  return section === 'scheduled' ? 'scheduled' : statusOf(t)[0];
 }
 
 function sourceOf(t) {
@@ -59,15 +60,16 @@ function sourceOf(t) {
 
 // partOf links to the work to which a transfer belongs.
 function partOf(t) {
-  const members = (key) => t[key] && h('a', { href: address('activity', null, { [key]: t[key] }), title: `All transfers of ${t[key]}` }, t[key]);
+  const set = t.completionGroup && h('a', { href: address('sets', t.completionGroup) }, t.completionGroup);
+  const queue = t.group && h('a', { href: address('activity', null, { group: t.group }), title: `All transfers of ${t.group}` }, t.group);
   const sync = t.sync && (isCopyName(t.sync)
     ? h('a', { href: address('copies', t.sync) }, 'a copy or move')
     : h('a', { href: address('syncs', t.sync) }, t.sync));
-  return [sync, members('completionGroup'), members('group')].filter(Boolean).map((link) => [' in ', link]);
+  return [sync, set, queue].filter(Boolean).map((link) => [' in ', link]);
 }
 
 function stateOf(t, section) {
-  const status = section === 'scheduled' ? 'Waiting' : statusText(t.status);
+  const status = section === 'scheduled' && t.status === 'IDLE' ? 'Waiting' : statusOf(t)[1];
   if (t.status === 'COMPLETED') {
     const seconds = secondsBetween(t.createTime, t.finishTime);
     return remark(isVerified(t) ? 'Completed and verified' : status, why(t) || (seconds < 1 ? amount(t) : `${amount(t)} in ${duration(seconds)}`));
@@ -83,7 +85,8 @@ function actionsOf(page, t, section) {
   if (section !== 'attention') return [...offer('Pause', 'Resume', 'Retry'), downloadButton(page, t)];
   const open = (text) => may('TransferService/UpdateTransfer') && remedy(text, address('transfers', t.id), `${text} ${name(t)}`);
   if (needsLogin(t.error)) return [open('Log in'), ...offer('Acknowledge')];
-  if (needsEdit(t)) return [editButton(page, t), ...offer('Acknowledge')];
-  if (t.status === 'COMPLETED' || isSetAside(t.error) || notForRetry.includes(t.error?.code)) return [open('Explain'), ...offer('Acknowledge')];
-  return offer('Start', 'Resume', 'Retry', 'Acknowledge');
+  const edit = mayCorrectURL(t) && !isSetAside(t.error) && editButton(page, t);
+  if (needsEdit(t)) return [edit, ...offer('Acknowledge')];
+  if (t.status === 'COMPLETED' || isSetAside(t.error) || notForRetry.includes(t.error?.code)) return [open('Explain'), edit, ...offer('Acknowledge')];
+  return [...offer('Start', 'Resume', 'Retry'), edit, ...offer('Acknowledge')];
 }

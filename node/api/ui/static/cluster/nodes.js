@@ -4,7 +4,7 @@ import { call } from '../lib/api.js';
 import { samplesOf, speedChart } from '../lib/chart.js';
 import { meter, timeText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { age, capitalized, count, listText, speed } from '../lib/format.js';
+import { age, capitalized, count, listText, speed, sum } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { may } from '../lib/session.js';
 import { actionButton, address, badge, withUnit } from '../lib/widgets.js';
@@ -44,7 +44,6 @@ const cordonHint = 'Cordon and Drain move the transfers of a node to the other n
   + 'a cordoned node finishes the running transfers and pauses the rest.';
 
 const isDead = (n) => n.state === 'DEAD';
-const sum = (items, valueOf) => items.reduce((total, item) => total + Number(valueOf(item) ?? 0), 0);
 const busySlots = ({ load }) => load && load.slots - load.freeSlots;
 
 // loadTakeovers finds out which nodes have the transfers of the dead ones, in the user's namespace.

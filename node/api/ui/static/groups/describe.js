@@ -1,20 +1,20 @@
 // The status of a completion group or a transfer group, and its actions, as Activity and its own screen show them.
+// A completion group is combined with its retries.
 
 import { explain } from '../lib/advice.js';
 import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
-import { count, relative, secondsBetween } from '../lib/format.js';
+import { count, relative, secondsBetween, sum } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { actionButton, attemptButton } from '../lib/widgets.js';
-import { done, ended, lossesView, percent, total } from '../transfers/describe.js';
+import { done, ended, isScheduled, lossesView, percent, total } from '../transfers/describe.js';
+import { hasDecided, missedPolicy } from './retries.js';
 
 const maxChecked = 100; // failed members whose losses are named
 
 export const groupEnded = (g) => g.status === 'DONE' || g.status === 'FAILED';
 export const groupCanceled = (g) => g.error?.code === 'task.canceled' && !g.task;
 export const finishedMembers = ({ members }) => members.completed + members.failed + members.canceled;
-
-const sum = (items, valueOf) => items.reduce((result, item) => result + valueOf(item), 0);
 
 // groupPercent is the progress of a completion group, of which listed are some or all members. If the sizes of all are
 // known, it counts bytes. Otherwise each member has an equal share, which its bytes fill.
@@ -30,7 +30,7 @@ export function groupPercent(g, listed) {
 export const isDelivering = (task) => task?.status === 'PENDING' || task?.status === 'RUNNING';
 
 // withTask adds the error and the next attempt of its task to a group, which has only a summary of that task.
-export const withTask = (g, task) => ({ ...g, task: g.task && { ...task, ...g.task } });
+export const withTask = (g, task) => ({ ...g, task: g.task && { ...(task?.id === g.task.id && task), ...g.task } });
 
 // undelivered is the status of a task that has failed.
 export const undelivered = (task) => (isDelivering(task) ? 'The task is failing' : `Not delivered after ${count(task.attempts, 'attempt')}`);
@@ -53,11 +53,26 @@ export function outcome({ members: { total, completed, failed, canceled }, error
   return canceled > 0 ? `${canceled} of ${all} canceled` : `${completed} of ${all} succeeded`;
 }
 
+const unfinishedMembers = (g) => g.listed?.filter((t) => !ended(t)) ?? [];
+
+// startTimeOf returns the time for which all unfinished members wait, if there is one.
+export function startTimeOf(g) {
+  const unfinished = unfinishedMembers(g);
+  return unfinished.every(isScheduled) ? unfinished.map((t) => t.startTime).sort()[0] : undefined;
+}
+
+function enabledStatus(g) {
+  if (startTimeOf(g)) return ['scheduled', 'scheduled', 'Scheduled'];
+  const unfinished = g.cut ? [] : unfinishedMembers(g);
+  const paused = unfinished.length > 0 && unfinished.every((t) => t.status === 'PAUSED' && t.attention);
+  return paused ? ['attention', 'paused', 'Paused'] : ['running', 'running', 'Running'];
+}
+
 // completionStatus returns the section, the tone and the status of a completion group.
 export function completionStatus(g) {
   const section = (usual) => (g.attention ? 'attention' : usual);
   if (g.status === 'OPEN') return g.autoEnableAfter ? ['scheduled', 'scheduled', 'Open'] : [section('scheduled'), 'idle', 'Not enabled'];
-  if (g.status === 'ENABLED') return ['running', 'running', 'Running'];
+  if (g.status === 'ENABLED') return enabledStatus(g);
   if (groupCanceled(g)) return ['ended', 'canceled', 'Canceled'];
   if (g.task && (g.attention || g.task.status === 'DEAD_LETTER')) return [section('ended'), 'failed', undelivered(g.task)];
   if (isDelivering(g.task) && g.task.error) return ['running', 'attention', undelivered(g.task)];
@@ -66,36 +81,59 @@ export function completionStatus(g) {
   return ['ended', endedTone(g), 'Done'];
 }
 
-export const groupButton = (page, { id }, text, confirm) => actionButton(page, {
-  text, subject: id, method: `CompletionService/${text}CompletionGroup`, request: { id }, confirm,
-});
+export const enableButton = (page, { id, status }) => status === 'OPEN'
+  && actionButton(page, { text: 'Enable', subject: id, method: 'CompletionService/EnableCompletionGroup', request: { id } });
+
+export function deleteButton(page, g) {
+  const method = 'CompletionService/DeleteCompletionGroup';
+  const text = 'This deletes the record of the group. Its transfers and their files are kept.';
+  const remove = async (label) => {
+    if (!await ask({ title: `${label}?`, text, action: 'Delete', danger: true })) return;
+    for (const { id } of g.rounds) await call(method, { id });
+    page.say(`${label}: done.`);
+  };
+  return may(method) && attemptButton(page, 'Delete', g.id, remove);
+}
+
+// canRetry reports whether a retry would fetch a file, or run the task for a member that was retried singly.
+function canRetry(g) {
+  const last = g.rounds.at(-1);
+  if (!hasDecided(last) || groupCanceled(last) || last.members.failed === 0) return false;
+  if (missedPolicy(last)) return last.error.reason !== 'no_retry' && (last.policy === 'QUORUM' || g.members.canceled === 0);
+  const hasFailed = g.listed?.some((t) => t.status === 'FAILED') ?? true;
+  const hasRecovered = g.members.failed + g.members.canceled < last.members.failed + last.members.canceled;
+  return hasFailed || (hasRecovered && Boolean(last.task));
+}
 
 // retryButton asks first if a failed member would replace or remove a file, as the Retry of that transfer does.
 export function retryButton(page, g) {
   const method = 'CompletionService/RetryCompletionGroup';
+  const { id } = g.rounds.at(-1);
   const retry = async (label) => {
-    const request = { completionGroup: g.id, statuses: ['FAILED'], pageSize: maxChecked };
+    const request = { completionGroup: id, statuses: ['FAILED'], pageSize: maxChecked };
     const { transfers, nextPageToken } = await call('TransferService/ListTransfers', request);
     const losses = lossesView(nextPageToken ? null : transfers);
     if (losses && !await ask({ title: `${label}?`, content: losses, action: 'Retry', danger: true })) return;
-    await page.act(label, method, { id: g.id });
+    await page.act(label, method, { id });
   };
-  return groupEnded(g) && !groupCanceled(g) && g.members.failed > 0 && may(method) && attemptButton(page, 'Retry', g.id, retry);
+  return canRetry(g) && may(method) && attemptButton(page, 'Retry', g.id, retry);
 }
 
 // queueStatus returns the section, the tone and the status of a transfer group.
-export function queueStatus({ error, paused, members }) {
+export function queueStatus({ error, paused, members, listed = [] }) {
   if (error) return ['attention', 'failed', 'Failed'];
   if (paused) return ['attention', 'paused', 'Paused'];
   if (members.running > 0) return ['running', 'running', 'Running'];
   if (members.queued > 0) return ['running', 'idle', 'Queued'];
-  return members.total > 0 ? ['scheduled', 'scheduled', 'Waiting'] : ['ended', 'idle', 'No unfinished transfers'];
+  if (members.total > 0) return ['scheduled', 'scheduled', 'Waiting'];
+  if (listed.length === 0) return ['ended', 'idle', 'No unfinished transfers'];
+  return ['ended', listed.every((t) => t.status === 'COMPLETED') ? 'completed' : 'attention', 'Done'];
 }
 
 // limitOf is the number of members that run at a time, or 0 for any number.
 export const limitOf = (g) => (g.behavior === 'SERIALIZED' ? 1 : g.limit);
 
-export function pauseButton(page, { name, paused }) {
+export function pauseButton(page, { name, paused, members }) {
   const text = paused ? 'Resume' : 'Pause';
-  return actionButton(page, { text, subject: name, method: `GroupService/${text}Group`, request: { name } });
+  return (paused || members?.total > 0) && actionButton(page, { text, subject: name, method: `GroupService/${text}Group`, request: { name } });
 }

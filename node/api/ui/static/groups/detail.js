@@ -1,43 +1,47 @@
-// One completion group: its members, and the deliveries of its task.
+// One completion group: its members, its retries, and the deliveries of its task.
 
-import { call } from '../lib/api.js';
 import { card, dateText, figures, head, labelLinks, panel, split, steps } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { count, duration, moment, secondsBetween } from '../lib/format.js';
-import { address, badge, bar, facts, link, table } from '../lib/widgets.js';
-import { completionStatus, finishedMembers, groupButton, groupEnded, groupPercent, retryButton, withTask } from './describe.js';
-import { members } from './members.js';
+import { badge, bar, facts, table } from '../lib/widgets.js';
+import { editButton } from '../transfers/edit.js';
+import { completionStatus, enableButton, finishedMembers, groupEnded, groupPercent, retryButton, withTask } from './describe.js';
+import { loadCurrent, loadOriginal } from './load.js';
+import { firstMembers, members } from './members.js';
 import { attemptText, groupSteps, loadTask, redeliverButton, taskEnded } from './steps.js';
 
 const pollInterval = 2000; // ms
 
-export const title = (page) => page.id;
+export const title = (page) => page.group.id;
 
 export async function run(page) {
   const { id, signal } = page;
-  // The group is read first, so that the members of a group that has ended are in their final state.
-  page.group = await call('CompletionService/GetCompletionGroup', { id }, signal);
-  page.transfers = (await call('TransferService/ListTransfers', { completionGroup: id }, signal)).transfers;
-  const { task } = page.group;
+  page.limit ??= firstMembers;
+  const g = await loadCurrent(await loadOriginal(id, signal), page.limit, signal);
+  // A task that was not delivered matters more than that of a later retry.
+  const task = g.rounds.find((round) => round.task && round.task.status !== 'SUCCEEDED')?.task ?? g.task;
   await loadTask(page, task?.id);
+  page.group = g;
   page.ready();
-  const settled = groupEnded(page.group) && (!page.task || (taskEnded(page.task) && task.status === page.task.status));
-  await page.sleep(settled ? undefined : pollInterval);
+  const delivered = !page.task || (taskEnded(page.task) && task.status === page.task.status);
+  const mayChange = !groupEnded(g) || g.members.failed > 0 || g.members.waitingOn.length > 0;
+  await page.sleep(delivered && !mayChange && !g.attention ? undefined : pollInterval);
 }
 
 export function view(page) {
   const { group: g, task } = page;
   const [, tone, text] = completionStatus(withTask(g, task));
-  const buttons = [g.status === 'OPEN' && groupButton(page, g, 'Enable'), retryButton(page, g), redeliverButton(page, g.id)];
+  const buttons = [enableButton(page, g), retryButton(page, g), redeliverButton(page, g.id)];
+  const filter = g.rounds.length === 1 && { completionGroup: g.id };
   return [
     head({ name: g.id, tags: badge(tone, text), route: ['Completion group'], buttons }),
     split(
-      [progress(g, page.transfers), members(page.transfers, { completionGroup: g.id }), deliveries(task)],
+      [progress(g), members(page, filter, (t) => t.status === 'FAILED' && editButton(page, t)), deliveries(task)],
       [card(groupEnded(g) ? 'What happened' : 'What happens next', steps(groupSteps(g, task))), details(g)]),
   ];
 }
 
-function progress(g, transfers) {
+function progress(g) {
   const { total, failed, canceled } = g.members;
   return h('section', { key: 'progress', class: 'card pad note' },
     figures([
@@ -46,7 +50,7 @@ function progress(g, transfers) {
       ['Canceled', canceled > 0 && canceled.toLocaleString()],
       ['Took', g.finishTime && duration(secondsBetween(g.createTime, g.finishTime))],
     ]),
-    bar(`Progress of ${g.id}`, groupPercent(g, transfers), 100));
+    bar(`Progress of ${g.id}`, groupPercent(g, g.listed), 100));
 }
 
 function deliveries(task) {
@@ -65,7 +69,8 @@ const details = (g) => card('Details', facts([
   ['Created', dateText(g.createTime)],
   ['Enabled', g.enableTime && dateText(g.enableTime)],
   ['Deadline', g.deadline && dateText(g.deadline)],
-  ['Retry of', g.parent && link(address('sets', g.parent), g.parent)],
+  ['Retry of', g.parent],
+  ['Retries', g.rounds.slice(1).map(({ id }) => id).join(', ')],
   ['Labels', labelLinks(g.labels, (search) => ({ kind: 'groups', search }))],
   ['Task', g.task && h('code', {}, g.task.id)],
 ]));

@@ -8,6 +8,7 @@ import { count, relative, tally } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { actionButton, address, link, statusIcon } from '../lib/widgets.js';
 import { endedTone, finishedMembers, groupCanceled } from './describe.js';
+import { hasDecided, missedPolicy } from './retries.js';
 
 export const taskEnded = (task) => task.status === 'SUCCEEDED' || task.status === 'DEAD_LETTER';
 
@@ -61,11 +62,25 @@ export function deliveryStep(task) {
   return step(statusIcon('attention'), `Not yet delivered after ${attempts}`, problem, next);
 }
 
-export const notificationSteps = (notifications) => notifications.map(({ channel, success, failure }) => step(
-  icon('bolt', 'move'),
-  `Notifies ${channel}`,
-  success && ['On success: ', h('q', {}, success)],
-  failure && ['On failure: ', h('q', {}, failure)]));
+// notificationSteps fills in the known values of the messages. Once succeeded is known, only the message that was sent remains.
+export function notificationSteps(notifications, { succeeded, ...values } = {}) {
+  const message = (label, template) => template && [label, h('q', {}, template.replace(/\{(\w+)\}/g, (_, name) => values[name] ?? '…').trim())];
+  return notifications.map(({ channel, success, failure }) => step(
+    icon('bolt', 'move'),
+    `Notifies ${channel}`,
+    succeeded !== false && message('On success: ', success),
+    succeeded !== true && message('On failure: ', failure)));
+}
+
+// noticeOf returns the values for the messages of one round.
+function noticeOf(g) {
+  const { total, completed, failed, canceled } = g.members;
+  if (!hasDecided(g)) return { id: g.id, total };
+  const succeeded = !missedPolicy(g) && (g.policy === 'QUORUM' || completed === total);
+  const cause = missedPolicy(g) ? g.error.message : `${total - completed} of ${total} transfers did not complete`;
+  const status = g.task ? 'TRIGGERED' : g.status; // at the time of the message
+  return { id: g.id, total, completed, failed, canceled, succeeded, status, error: succeeded ? '' : cause };
+}
 
 // conditionOf says when the task of a completion group fires.
 export function conditionOf({ policy, quorum }) {
@@ -78,8 +93,8 @@ export function groupSteps(g, task, id) {
   const { total, completed, failed, canceled, waitingOn } = g.members;
   const subject = id ? ['The group ', link(address('sets', g.id), g.id)] : 'The group';
   if (groupCanceled(g)) return [step(statusIcon('canceled'), [subject, ' was canceled'], 'Its task does not run.')];
-  const waiting = g.status === 'OPEN' || g.status === 'ENABLED';
-  const missed = g.error && !g.task; // the error of a missed policy has the numbers of the members
+  const waiting = !hasDecided(g);
+  const missed = missedPolicy(g); // the error of a missed policy has the numbers of the members
   const tone = waiting ? 'idle' : missed ? 'failed' : endedTone(g);
   const losses = tally({ failed, canceled });
   const others = total - finishedMembers(g) - 1;
@@ -91,6 +106,6 @@ export function groupSteps(g, task, id) {
       g.status === 'OPEN' && 'It accepts more transfers, and does not finish until it is enabled.'),
     taskStep(g, conditionOf(g)),
     deliveryStep(task),
-    notificationSteps(g.notifications),
+    notificationSteps(g.notifications, noticeOf(g.rounds.at(-1))),
   ];
 }

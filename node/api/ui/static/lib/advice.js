@@ -1,5 +1,7 @@
 // What a user of the page can do about an error, by its code.
 
+import { localTimes } from './format.js';
+
 const checkLogin = 'Check the user name and the password or key. For a remote, edit them under Remotes.';
 const checkAddress = 'Check the host and the port, and that the server is running.';
 const chooseName = 'Choose another name.';
@@ -42,15 +44,15 @@ const namesCommand = (clause) => /\s--?[a-z]|godwit (sync|remote|transfer|whoami
 export function explain({ code, message, webErrorStatus }, own = {}) {
   const key = needsLogin({ code, webErrorStatus }) ? 'login.refused' : code;
   const remedy = own[key] ?? advice[key];
-  const clauses = clausesOf(message);
+  const clauses = clausesOf(localTimes(message));
   const end = clauses.findIndex((clause, i) => i > 0 && namesCommand(clause));
-  if (!remedy || (end < 0 && clauses.length > 1)) return message;
-  return `${end < 0 ? message : clauses.slice(0, end).join('')}. ${remedy}`;
+  if (!remedy || (end < 0 && clauses.length > 1)) return clauses.join('');
+  return `${(end < 0 ? clauses : clauses.slice(0, end)).join('')}. ${remedy}`;
 }
 
 // asSentence adapts a line that explains a transfer. It drops the flags of the command line, and the speed and the time
 // left, for which the screen has newer figures.
-export const asSentence = (reason) => reason
+export const asSentence = (reason) => localTimes(reason)
   .replace(/; more connections may help| \(--[a-z-]+\)|, about \w+ left$/g, '')
   .replace(/: [\d.]+ \w+\/s over /, ' over ')
   .replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())

@@ -10,6 +10,9 @@ const maxSilence = 40_000; // ms
 // A read without a response is sent again, because a load balancer may then choose another node. The timeouts of its
 // attempts add up to maxSilence.
 const readTimeouts = [5000, 5000, 5000, 25_000]; // ms
+// An action or a listing may take any time, but only while the server responds to other requests.
+const probeInterval = 5000; // ms
+const probeTimeout = 20_000; // ms
 const readMethod = /\/(Get|List|Explain)/;
 
 // The namespace is part of the page's URL, so that bookmarks and shared links keep it.
@@ -85,18 +88,44 @@ async function fetchRead(url, init) {
   throw notResponding();
 }
 
-// send returns a successful response or throws a Failure.
-export async function send(path, { type = 'application/json', inNamespace = namespace, isRead = false, ...init }) {
+// whileResponding waits for a promise, and fails if the server stops responding in the meantime.
+export function whileResponding(promise) {
+  return new Promise((resolve, reject) => {
+    const giveUp = () => reject(new Failure(0, { message: 'The server is not responding. A change may still take effect when it is back.' }));
+    let settled = false;
+    let timer;
+    const probe = async () => {
+      timer = setTimeout(giveUp, probeTimeout);
+      await fetch(apiURL('livez'), { cache: 'no-store' }).catch(() => {}); // a broken connection also ends the promise
+      clearTimeout(timer);
+      if (!settled) timer = setTimeout(probe, probeInterval);
+    };
+    timer = setTimeout(probe, probeInterval);
+    promise.then(resolve, reject).finally(() => {
+      settled = true;
+      clearTimeout(timer);
+    });
+  });
+}
+
+// fetchOnce is fetch for a request that must not be repeated.
+const fetchOnce = (url, init) => whileResponding(fetch(url, init));
+
+// fetch throws on a header with other characters than Latin-1, so the server could not even reject such a token.
+const headerValue = (text) => Array.from(new TextEncoder().encode(text.replace(/\p{Cc}/gu, '?')), (octet) => String.fromCharCode(octet)).join('');
+
+// send returns a successful response or throws a Failure. transport works like fetch.
+export async function send(path, { type = 'application/json', inNamespace = namespace, transport = fetchOnce, ...init }) {
   for (;;) {
     const used = token.get();
     const headers = { 'Content-Type': type };
-    if (used) headers.Authorization = `Bearer ${used}`;
+    if (used) headers.Authorization = `Bearer ${headerValue(used)}`;
     if (inNamespace) headers['Godwit-Namespace'] = encodeURIComponent(inNamespace);
     let response;
     try {
-      response = await (isRead ? fetchRead : fetch)(apiURL(path), { ...init, headers, cache: 'no-store' });
+      response = await transport(apiURL(path), { ...init, headers, cache: 'no-store' });
     } catch (error) {
-      throw init.signal?.aborted ? error : notResponding();
+      throw init.signal?.aborted || error instanceof Failure ? error : notResponding();
     }
     if (response.ok) return response;
     const failure = await failureOf(response);
@@ -119,14 +148,14 @@ async function failureOf(response) {
 
 // call sends one request: call('TransferService/GetTransfer', { id }).
 export async function call(method, request = {}, signal, inNamespace) {
-  const options = { method: 'POST', body: JSON.stringify(request), signal, inNamespace, isRead: readMethod.test(method) };
+  const options = { method: 'POST', body: JSON.stringify(request), signal, inNamespace, transport: readMethod.test(method) ? fetchRead : fetchOnce };
   return bodyOf(await send(`godwit.v1.${method}`, options), signal);
 }
 
 // read requests a GET route, without its empty parameters.
 export async function read(path, params, signal) {
   const query = new URLSearchParams(Object.entries(params).filter(([, value]) => value));
-  return bodyOf(await send(`v1/${path}?${query}`, { signal, isRead: true }), signal);
+  return bodyOf(await send(`v1/${path}?${query}`, { signal, transport: fetchRead }), signal);
 }
 
 async function bodyOf(response, signal) {
@@ -151,13 +180,13 @@ export async function listAll(method, field, signal) {
   return items;
 }
 
-// chunks yields the body of a response as it arrives. Leaving the loop closes the connection.
-export async function* chunks(body, signal) {
+// chunks yields the body of a response as it arrives. Leaving the loop closes the connection. wait may limit each read.
+export async function* chunks(body, signal, wait = (read) => read) {
   const reader = body.getReader();
   try {
-    for (let read = await reader.read(); !read.done; read = await reader.read()) yield read.value;
+    for (let read = await wait(reader.read()); !read.done; read = await wait(reader.read())) yield read.value;
   } catch (error) {
-    throw signal?.aborted ? error : connectionLost();
+    throw signal?.aborted || error instanceof Failure ? error : connectionLost();
   } finally {
     reader.cancel().catch(() => {}); // fails if the connection is already broken
   }
@@ -185,7 +214,7 @@ async function* texts(response, signal) {
 export async function* watch(path, params, signal) {
   const query = new URLSearchParams(params);
   query.set('watch', '');
-  const response = await send(`v1/${path}?${query}`, { signal, isRead: true });
+  const response = await send(`v1/${path}?${query}`, { signal, transport: fetchRead });
   let rest = '';
   for await (const text of texts(response, signal)) {
     const lines = (rest + text).split('\n');

@@ -47,6 +47,12 @@ export const isToday = (time) => new Date(time).toDateString() === new Date().to
 // moment is a time of day, with the date unless that is today.
 export const moment = (time) => (isToday(time) ? secondText(time) : `${dateText(time)} ${secondText(time)}`);
 
+// localTimes converts the times in a message of the server. A time that is part of a file name stays.
+export const localTimes = (message) => message
+  .replace(/(?<=\b(?:at|until|since) )\d{4}-\d\d-\d\dT[\d:]{8}(?:Z|[+-]\d\d:\d\d)(?![\w/-]|\.\w)/g, (time) => moment(time));
+
+export const sum = (items, valueOf) => items.reduce((total, item) => total + Number(valueOf(item) ?? 0), 0);
+
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 
 const listFormat = new Intl.ListFormat('en-GB');

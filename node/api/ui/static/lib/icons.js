@@ -11,6 +11,7 @@ const shapes = {
   clock: [path(ring), path('M8 4.8V8l2.2 1.4')],
   copy: [h('rect', { x: 5.5, y: 5.5, width: 8, height: 8, rx: 1.5 }), path('M2.5 10.5v-8h8')],
   down: path('m4 6 4 4 4-4'),
+  edit: path('m2.5 13.5.75-3.25 8-8 2.5 2.5-8 8zM9.75 3.75l2.5 2.5'),
   file: path('M3.5 1.75h5.5l3.5 3.5v9h-9zM9 1.75v3.5h3.5'),
   filter: path('M2.5 4h11M4.5 8h7M6.5 12h3'),
   folder: path('M1.75 3.5h4.5l1.5 1.75h6.5v7.5H1.75z'),

@@ -76,12 +76,16 @@ export function handleKey(event) {
   action();
 }
 
-// keepingFocus calls draw. A row that moves or loses the focused button would otherwise send the focus to the top of the page.
+// keepingFocus calls draw. If that moves or removes the focused element, the focus would otherwise go to the top of the page.
 export function keepingFocus(draw) {
+  const focused = document.activeElement;
   const key = currentRow()?.dataset.row;
+  const parent = focused.closest('main *')?.parentElement;
+  const siblings = new Set(parent?.children);
   draw();
   if (wantsSearch && searchField()) search();
-  if (key && document.activeElement === document.body) {
-    allRows().find((row) => row.dataset.row === key)?.querySelector('a')?.focus({ preventScroll: true });
-  }
+  if (!parent || document.activeElement !== document.body) return;
+  const successor = [...parent.querySelectorAll(':scope > button')].find((button) => !siblings.has(button)); // such as Resume for Pause
+  const rowLink = key && allRows().find((row) => row.dataset.row === key)?.querySelector('a');
+  [focused, successor, rowLink, $('main')].find((element) => element?.isConnected).focus({ preventScroll: true });
 }

@@ -25,11 +25,13 @@ export async function loadNodes() {
 
 // A single node has a badge only while it cannot work.
 export function healthBadge() {
-  const healthy = nodes.filter((node) => node.state === 'ALIVE' && !node.impairment).length;
-  const well = healthy === nodes.length && !outdated;
+  const isHeldBack = (node) => node.cordoned || node.state === 'DRAINING';
+  const usable = nodes.filter((node) => node.state === 'ALIVE' && !node.impairment && !isHeldBack(node)).length;
+  const well = usable === nodes.length && !outdated;
   if (well && nodes.length <= 1) return null;
   const all = count(nodes.length, 'node');
-  const trouble = nodes.length === 1 ? 'Not ready' : `${healthy} of ${all}`;
+  const shortage = nodes.length === 1 ? 'Not ready' : `${usable} of ${all}`;
+  const trouble = usable === 0 && nodes.some(isHeldBack) ? 'No job can start' : shortage;
   const text = outdated ? 'No status' : well ? all : trouble;
   return h('a', { key: 'health', class: well ? 'tag ok' : 'tag warn', href: '#/cluster' }, icon(well ? 'ok' : 'warn', 's'), text);
 }

@@ -18,7 +18,7 @@ export function endpoint(place) {
 }
 
 export const asFolder = (place) => (/^$|^[\w-]+:$|\/$/.test(place) ? place : `${place}/`);
-export const folderOf = (place) => place.replace(/(?<=[/:])[^/:]*$/, '');
+export const folderOf = (place) => place.match(/^(?:.*\/|[\w-]+:)?/s)[0];
 
 export const below = (folder, path) => asFolder(folder) + (isEncoded(folder) ? encodePath(path) : path);
 

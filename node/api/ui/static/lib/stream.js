@@ -1,7 +1,7 @@
 // Streaming calls of the API, in the Connect protocol: each message is preceded by one byte of
 // flags and four bytes of length.
 
-import { Failure, chunks, connectionLost, detailOf, send } from './api.js';
+import { Failure, chunks, connectionLost, detailOf, send, whileResponding } from './api.js';
 
 const prefixSize = 5;
 const endOfStream = 2; // the flag of the last message, which holds the error if there is one
@@ -22,7 +22,7 @@ export async function* stream(method, request, signal) {
   new DataView(body.buffer).setUint32(1, json.length);
   const response = await send(`godwit.v1.${method}`, { method: 'POST', type: 'application/connect+json', body, signal });
   let buffer = new Uint8Array();
-  for await (const chunk of chunks(response.body, signal)) {
+  for await (const chunk of chunks(response.body, signal, whileResponding)) {
     buffer = concat(buffer, chunk);
     while (buffer.length >= prefixSize && buffer.length >= prefixSize + lengthOf(buffer)) {
       const end = prefixSize + lengthOf(buffer);

@@ -10,6 +10,7 @@ import { checkDestination, fullDestination, remember } from './destination.js';
 import { startDownloads } from './downloads.js';
 import { Draft, fileFields, isNamed } from './draft.js';
 import { decidesOnFiles, previewFolder, startFolder } from './folder.js';
+import { closeGroup } from './group.js';
 import { readLinks } from './links.js';
 import { problemOf } from './problem.js';
 import { allowNotices } from './then.js';
@@ -33,8 +34,10 @@ class Job {
   problem; // { name, message }, with the name of a field unless none is to blame
   added; // says how many files of a list were accepted before a problem
   queue; // the name of the transfer group for files in order
+  group; // the completion group of the downloads
   picker;
   status; // of the running action, during which the fields are locked
+  #action; // the promise of the last action
   #page;
   #started;
   #lifetime = new AbortController();
@@ -64,6 +67,9 @@ class Job {
     this.#lifetime.abort();
     this.element.close();
     this.element.remove();
+    Promise.allSettled([this.#action]).then(() => closeGroup(this)).catch((error) => {
+      if (!(error instanceof Failure)) throw error; // The group enables itself later.
+    });
   };
 
   draw() {
@@ -171,7 +177,8 @@ class Job {
     try {
       this.#check();
       this.say('Waiting for the server …');
-      const next = await action();
+      this.#action = action();
+      const next = await this.#action;
       if (next) this.#finish(next);
     } catch (error) {
       if (!(error instanceof Failure) && !this.closed.aborted) throw error;
@@ -192,7 +199,7 @@ class Job {
     if (full) this.set('destination', full);
     checkDestination(draft.destination.trim(), draft.places);
     const invalid = this.element.querySelector('[name]:invalid');
-    if (invalid) throw new Failure(400, { field: invalid.name, message: invalid.validationMessage });
+    if (invalid) throw new Failure(400, { field: invalid.name, message: invalid.validity.patternMismatch ? invalid.title : invalid.validationMessage });
   }
 
   #show(failure) {

@@ -12,18 +12,16 @@ import { pageOrigin } from '../syncs/describe.js';
 import { ended } from '../transfers/describe.js';
 import { parseHeaders, requestOptions } from '../transfers/options.js';
 import { remember } from './destination.js';
-import { noticeAtEnd, poll, showSecret, taskOf } from './then.js';
+import { closeGroup, openGroup } from './group.js';
+import { noticeAtEnd, poll, showSecret } from './then.js';
 
-const enableAfter = '3600s'; // A task still runs if the tab is closed while its files are being added.
 const keepQueue = 86_400; // seconds for which an empty transfer group of this page stays, at least
 
 // startDownloads returns the address that shows the transfers, or nothing if the user has gone back.
 export async function startDownloads(job, values, signal) {
   const { draft } = job;
   const urls = draft.sources;
-  const task = taskOf(values);
   if (values.sha256 && urls.length > 1) throw new Failure(400, { field: 'sha256', message: 'A checksum applies to a single URL.' });
-  if (task && values.completionGroup) throw new Failure(400, { field: 'completionGroup', message: 'The group has its own task. Clear this field, or choose “Do nothing”.' });
 
   const typed = values.destination.trim();
   const intoFolder = urls.length > 1 || typed === asFolder(typed) || await isFolder(typed);
@@ -32,19 +30,19 @@ export async function startDownloads(job, values, signal) {
 
   const settings = { ...settingsOf(values), autoName: intoFolder };
   if (values.order === 'strict') settings.group = await createQueue(job, settings.group);
-  const group = task && await call('CompletionService/CreateCompletionGroup', {
-    completionGroup: { id: groupName(draft), autoEnableAfter: enableAfter, ...task },
-  });
-  if (group) settings.completionGroup = group.id;
-  const { ids, rejected, problem } = await createAll(job, urls, (url) => transferOf(url, place, settings), signal);
-  if (group) await call(`CompletionService/${ids.length > 0 ? 'Enable' : 'Delete'}CompletionGroup`, { id: group.id });
+  await openGroup(job, values);
+  const { group } = job;
+  const { ids, rejected, problem } = await createAll(job, urls, (url) => transferOf(url, place, { ...settings, completionGroup: group?.id }), signal);
+  const isFirst = group?.added === 0;
+  if (group) group.added += ids.length;
+  if (!problem) await closeGroup(job);
 
   if (ids.length > 0) {
     remember(intoFolder ? place : parent(place));
     noticeAtEnd(values, ids.length > 1 ? `${ids.length} downloads finished` : 'Download finished', () => outcomeOf(ids));
-    if (group) await showSecret(group);
+    if (isFirst && group.created) await showSecret(group.created);
   }
-  if (!problem) return ids.length === 1 ? address('transfers', ids[0]) : address('activity');
+  if (!problem) return group?.added > 1 ? address('sets', group.id) : address('transfers', ids[0]);
   // The accepted URLs leave the form, so that they are not added twice.
   draft.set('urls', rejected.join('\n'));
   job.added = ids.length > 0 && `Added ${count(ids.length, 'download')}.`;
@@ -58,12 +56,11 @@ const confirmOverwrite = (place, intoFolder, files) => ask({
 });
 
 function settingsOf(values) {
-  const { ifExists, group = '', completionGroup = '', startTime, sha256, headers } = values;
+  const { ifExists, group = '', startTime, sha256, headers } = values;
   return {
     ...requestOptions(values),
     ifExists,
     group: group.trim(),
-    completionGroup: completionGroup.trim(),
     headers: parseHeaders(headers),
     startTime: startTime && new Date(startTime).toISOString(),
     checksums: sha256 ? { sha256: sha256.toLowerCase() } : undefined,
@@ -93,15 +90,13 @@ async function createAll(job, urls, describe, signal) {
       result.ids.push(id);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
+      if (error.status === 0) return { ids: result.ids, rejected: [...result.rejected, ...urls.slice(i)], problem: error }; // the rest would wait in vain
       result.rejected.push(url);
       result.problem ??= error;
     }
   }
   return result;
 }
-
-// Activity shows only the group, so that of a single file is named after the file.
-const groupName = ({ sources, defaultName }) => randomName(sources.length > 1 ? 'downloads' : defaultName.slice(0, 40)).slice(0, -8);
 
 // createQueue returns the name of a transfer group that runs its members in order. A URL that is corrected after
 // a rejection joins the same group.

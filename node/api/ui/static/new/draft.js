@@ -18,12 +18,19 @@ const orderField = choice('order', {
 });
 const startField = { name: 'startTime', label: 'Start at', type: 'datetime-local', required: true };
 const runField = { name: 'run', label: 'Also run now', type: 'checkbox' };
-const nameField = { name: 'name', label: 'Name of the sync', pattern: '[A-Za-z0-9][\\w\\-]{0,63}', hint: 'Letters, digits, - and _' };
-const checksumField = { name: 'sha256', label: 'Expected SHA-256', hint: 'Only for a single URL', pattern: '[0-9a-fA-F]{64}' };
+// The title of a field is the message for a value that does not match its pattern.
+const nameField = {
+  name: 'name', label: 'Name of the sync', pattern: '[A-Za-z0-9][\\w\\-]{0,63}', hint: 'Letters, digits, - and _',
+  title: 'Use up to 64 letters from A to Z, digits, - and _, without spaces, and begin with a letter or digit.',
+};
+const checksumField = {
+  name: 'sha256', label: 'Expected SHA-256', hint: 'Only for a single URL', pattern: '[0-9a-fA-F]{64}',
+  title: 'Enter the 64 hexadecimal digits of the checksum, without spaces.',
+};
 export const fileFields = [
   checksumField,
   { name: 'group', label: 'Transfer group', hint: 'The order and the limit of the group apply' },
-  { name: 'completionGroup', label: 'Completion group', hint: 'The group must be open' },
+  { name: 'completionGroup', label: 'Completion group', hint: 'A new name, or a group that is still open' },
 ];
 
 export const isRepeated = ({ schedule }) => Boolean(schedule) && schedule !== later[0];
@@ -97,10 +104,19 @@ export class Draft {
     return isOwn ? parent(folder) : folder;
   }
 
+  get sourceName() {
+    return nameOf((this.sources[0] ?? '').replace(/[/:]+$/, ''));
+  }
+
+  // plainName is what remains of the source's name in the characters of an ID, and may be empty.
+  get plainName() {
+    const unaccented = this.sourceName.normalize('NFKD').replace(/\p{M}/gu, '');
+    return unaccented.replace(/[^\w-]+/g, '-').replace(/^[_-]+|-+$/g, '').slice(0, 56);
+  }
+
   // defaultName is that of the sync, unless the user enters one.
   get defaultName() {
-    const name = nameOf((this.sources[0] ?? '').replace(/[/:]+$/, ''));
-    return name.replace(/[^\w-]+/g, '-').replace(/^[_-]+|-+$/g, '').slice(0, 56) || 'sync';
+    return this.plainName || 'sync';
   }
 
   // fields has the fields that apply, with their values, by the part of the dialog.

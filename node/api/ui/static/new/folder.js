@@ -56,7 +56,7 @@ export async function startFolder(job, values, signal) {
   const name = await nameFor(job, values, signal);
   const { settings, id } = job.preview ? await confirmedPreview(job, signal) : await withoutPreview(job, values, signal);
   const [item] = settings.filter.files;
-  const labels = isNamed(values) ? {} : { origin: pageOrigin, item: item && itemLabel(item) };
+  const labels = isNamed(values) ? titleLabel(job.draft, values) : { origin: pageOrigin, item: item && itemLabel(item) };
   const template = { ...settings.template, ...requestOptions(values), labels };
   const sync = { ...settings, name, template, ...scheduleOf(values), ...taskOf(values) };
   const run = values.run ?? true;
@@ -71,6 +71,9 @@ export async function startFolder(job, values, signal) {
   await showSecret(created);
   return syncAddress(created);
 }
+
+// titleLabel keeps the name of a folder that the name of its sync cannot spell.
+const titleLabel = ({ sourceName }, { name }) => (!name && /\P{ASCII}/u.test(sourceName) ? { title: itemLabel(sourceName) } : {});
 
 // withoutPreview checks the source, so that a typing error is shown at its field and leaves no failed copy behind.
 async function withoutPreview(job, values, signal) {

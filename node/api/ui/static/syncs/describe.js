@@ -3,7 +3,7 @@
 import { explain } from '../lib/advice.js';
 import { call } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { age, bytes, capitalized, count, duration, tally } from '../lib/format.js';
+import { age, bytes, capitalized, count, duration, localTimes, tally } from '../lib/format.js';
 import { loadModule } from '../lib/page.js';
 import { may } from '../lib/session.js';
 import { actionButton, attemptButton, badge, bar } from '../lib/widgets.js';
@@ -27,7 +27,7 @@ export const why = (run) => [
   run.silent && silence(run),
   run.overdue && 'overdue',
   run.dryRun && 'dry run',
-  run.error ? explain(run.error) : run.reason,
+  run.error ? explain(run.error) : localTimes(run.reason ?? ''),
 ].filter(Boolean).join('; ');
 export const changedFiles = ({ counts }) => counts.changed + counts.repaired;
 export const copiedFiles = (run) => run.counts.new + changedFiles(run);

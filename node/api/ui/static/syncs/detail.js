@@ -4,7 +4,7 @@ import { loadTask } from '../groups/steps.js';
 import { call } from '../lib/api.js';
 import { dateText, figures, head, remarks, split, timeText } from '../lib/detail.js';
 import { $, h } from '../lib/dom.js';
-import { bytes, count, duration, speed, tally } from '../lib/format.js';
+import { bytes, count, duration, localTimes, speed, tally } from '../lib/format.js';
 import { nodes } from '../lib/nodes.js';
 import { placeOf } from '../lib/places.js';
 import { observe, rate } from '../lib/rate.js';
@@ -123,7 +123,7 @@ function lastRun(sync) {
     remarks([
       sync.unlistedFolders > 0 && `${count(sync.unlistedFolders, 'folder')} could not be listed.`,
       sync.indexLost && 'The index was partly lost, so the run compared the affected files from scratch.',
-      hiddenProblem(sync) && !sync.warnings.includes(sync.attention.message) && sync.attention.message,
+      hiddenProblem(sync) && !sync.warnings.includes(sync.attention.message) && localTimes(sync.attention.message),
       ...sync.warnings,
     ], 'warn'));
 }

@@ -126,7 +126,7 @@ export function rulesCard(sync) {
   return card(isCopy(sync) ? 'What it does' : 'What each run does', rules, facts([
     ['Configured by', callerText(sync.configuredBy, sync.configuredByUser)],
     ['Approved by', callerText(sync.approvedBy, sync.approvedByUser)],
-    ['ID', isCopy(sync) && h('code', {}, sync.name)],
+    ['ID', titleOf(sync) !== sync.name && h('code', {}, sync.name)],
   ]));
 }
 
@@ -134,7 +134,7 @@ export function afterCard(page) {
   const { sync, task } = page;
   const content = sync.removeSource || sync.outbox ? 'with the files that have arrived' : 'with the result of the run';
   const condition = sync.expectEvery ? `${content}, and once when files stop arriving` : content;
-  const following = [taskStep(sync, condition), deliveryStep(task), ...notificationSteps(sync.notifications)];
+  const following = [taskStep(sync, condition), deliveryStep(task), ...notificationSteps(sync.notifications, { id: sync.name })];
   const redeliver = task?.status === 'DEAD_LETTER' && redeliverButton(page, titleOf(sync));
   return following.some(Boolean) && card('After each run', steps(following), h('p', {}, redeliver));
 }

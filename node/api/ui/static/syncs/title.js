@@ -16,10 +16,14 @@ export function kindOf(sync) {
 
 const maxLabel = 60; // characters, of up to 4 bytes each
 
-// itemLabel makes a path fit into the label "item". The API does not return the paths of a selection.
+// itemLabel makes a path fit into a label, which cannot have control characters. The API does not return the paths of a selection.
 export function itemLabel(path) {
-  const characters = [...path.replace(/[\p{C}\p{Z}]/gu, ' ')];
-  return characters.slice(0, maxLabel).join('') + (characters.length > maxLabel ? '…' : '');
+  let label = '';
+  for (const { segment } of new Intl.Segmenter().segment(path.replace(/\p{Cc}/gu, ' ').replace(/\p{Bidi_Control}/gu, ''))) {
+    if ([...label, ...segment].length > maxLabel) return `${label}…`;
+    label += segment;
+  }
+  return label;
 }
 
 const folderName = ({ url, remote }) => (remote ? `${fileName(url)} (${remote})` : fileName(url));
@@ -33,6 +37,7 @@ function subject({ template, filter }) {
 
 // A sync whose record cannot be read has no template.
 export function titleOf(sync) {
-  if (!isCopy(sync) || !sync.template) return sync.name;
+  if (!sync.template) return sync.name;
+  if (!isCopy(sync)) return sync.template.labels.title || sync.name;
   return `${kindOf(sync)} of ${subject(sync)} to ${folderName(sync.template.destination)}`;
 }

@@ -10,7 +10,7 @@ import { done, ended, lossesView, name } from './describe.js';
 // fits reports whether an action applies to a transfer. Actions that cannot be undone have a
 // warning, and confirm is the text of the button below it. Those with runs let a transfer proceed.
 const actions = {
-  Start: { fits: (t) => t.status === 'IDLE', runs: true },
+  Start: { fits: (t) => t.status === 'IDLE' && !t.upload?.stream, runs: true },
   Pause: { fits: (t) => t.status === 'RUNNING' || t.status === 'QUEUED' },
   Resume: { fits: (t) => t.status === 'PAUSED', runs: true },
   Retry: { fits: (t) => t.status === 'FAILED', runs: true },

@@ -1,8 +1,9 @@
 // The name, status and progress of a transfer, as the screens show them.
 
 import { explain } from '../lib/advice.js';
+import { dateText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, duration, fileName, lower, secondsBetween } from '../lib/format.js';
+import { bytes, capitalized, duration, fileName, localTimes, lower, secondsBetween } from '../lib/format.js';
 import { badge } from '../lib/widgets.js';
 
 export const ended = (t) => ['COMPLETED', 'FAILED', 'CANCELED'].includes(t.status);
@@ -24,7 +25,30 @@ export function isVerified({ status, skipped, checksums, digest, upload }) {
 }
 
 export const statusText = (status) => (status === 'IDLE' ? 'Not started' : capitalized(status));
-export const statusBadge = (t) => (hidesProblem(t) ? badge('attention', 'Needs attention') : badge(lower(t.status), statusText(t.status)));
+
+// uploads has the bytes that this tab has sent, by the ID of the transfer. The server reports no progress until it has all.
+export const uploads = new Map();
+export const isUploading = (t) => t.status === 'IDLE' && uploads.has(t.id);
+
+// A paused transfer with a wait reason continues by itself.
+const isWaiting = (t) => t.status === 'PAUSED' && Boolean(t.waitReason) && !t.pauseReasons.includes('APPLICATION');
+const awaitsStart = (t) => Date.parse(t.startTime) === Date.parse(t.retryTime);
+export const isScheduled = (t) => isWaiting(t) && awaitsStart(t);
+
+// statusOf returns the tone and the status of a transfer.
+export function statusOf(t) {
+  if (isUploading(t)) return ['running', 'Uploading'];
+  if (isWaiting(t)) return ['scheduled', isScheduled(t) ? 'Scheduled' : 'Waiting'];
+  return [lower(t.status), statusText(t.status)];
+}
+
+export const statusBadge = (t) => (hidesProblem(t) ? badge('attention', 'Needs attention') : badge(...statusOf(t)));
+
+// waitText is the wait reason in local time. The server ends it with retryTime, in the time zone of the node.
+export function waitText(t) {
+  if (awaitsStart(t)) return `starts ${dateText(t.startTime)}`;
+  return localTimes(t.waitReason).replace(/(?<=until )(\w+ \d+ \w+ )?\d\d:\d\d \S+$/, (time) => (t.retryTime ? dateText(t.retryTime) : time));
+}
 
 // serverOf returns the end whose URL and headers can be changed.
 export const serverOf = (t) => (t.direction === 'UPLOAD' ? t.destination : t.source);
@@ -36,7 +60,7 @@ export const explainError = (t) => explain(t.error, {
 
 // why says in a few words why a transfer does not run.
 export function why(t) {
-  if (t.waitReason) return t.waitReason; // includes the time at which the transfer resumes
+  if (t.waitReason) return waitText(t); // includes the time at which the transfer resumes
   const reasons = t.status === 'PAUSED' ? t.pauseReasons.filter((r) => r !== 'APPLICATION' && r !== 'RECOVERABLE_ERROR').map(lower) : [];
   if (t.error && t.status !== 'COMPLETED') reasons.push(explainError(t));
   if (hasWarning(t)) reasons.push(explain(t.attention));
@@ -62,8 +86,15 @@ export const sending = (t) => t.status === 'RUNNING' && (t.direction === 'UPLOAD
 const inFlight = (t) => (t.status === 'RUNNING' ? Number(t.progress?.bytesInFlight ?? 0) : 0);
 
 // done and total are in bytes. total is undefined while the size is unknown.
-export const done = (t) => Math.max(t.reached ?? Number(t.progress?.bytesDone ?? 0), inFlight(t));
-export const total = (t) => (t.progress?.bytesTotal == null ? undefined : Number(t.progress.bytesTotal));
+export function done(t) {
+  return isUploading(t) ? uploads.get(t.id) : Math.max(t.reached ?? Number(t.progress?.bytesDone ?? 0), inFlight(t));
+}
+
+export function total(t) {
+  const size = isUploading(t) ? t.expectedSize : t.progress?.bytesTotal;
+  return size == null ? undefined : Number(size);
+}
+
 export const percent = (t) => (total(t) === 0 ? 100 : Math.min(100, Math.floor((done(t) / total(t)) * 100)));
 
 export function amount(t) {

@@ -1,5 +1,8 @@
 // One transfer: the reason for its status, its stored bytes, its history, and what happens next.
 
+import { loadCurrent, mayHaveRetries } from '../groups/load.js';
+import { firstMembers } from '../groups/members.js';
+import { combined } from '../groups/retries.js';
 import { groupSteps, loadTask, notificationSteps, taskStep } from '../groups/steps.js';
 import { asSentence } from '../lib/advice.js';
 import { Failure, call, watch } from '../lib/api.js';
@@ -14,7 +17,7 @@ import { history, observe, rate } from '../lib/rate.js';
 import { address, facts, link, pathView, statusIcon } from '../lib/widgets.js';
 import { buttons } from './actions.js';
 import { bytesChart, timelineChart } from './charts.js';
-import { awaitsRepair, destination, done, ended, explainError, isVerified, name, percent, sending, statusBadge, timeLeft, total } from './describe.js';
+import { awaitsRepair, destination, done, ended, explainError, isUploading, isVerified, name, percent, sending, statusBadge, statusOf, timeLeft, total, waitText } from './describe.js';
 import { downloadButton } from './download.js';
 import { editButton, needsEdit } from './edit.js';
 import { historyTable, spansOf } from './history.js';
@@ -64,8 +67,9 @@ async function followGroup(page) {
   const id = page.transfer.completionGroup;
   try {
     for await (const group of id ? watch(`completions/${encodeURIComponent(id)}`, {}, page.signal) : []) {
-      await loadTask(page, group.task?.id);
-      page.group = group;
+      const current = mayHaveRetries(group) ? await loadCurrent(group, firstMembers, page.signal) : combined([group]);
+      await loadTask(page, current.task?.id);
+      page.group = current;
       page.changed();
     }
   } catch (error) {
@@ -80,7 +84,7 @@ export function view(page) {
   const withNodes = nodes.length > 1 || Boolean(takeover);
   const tags = [
     statusBadge(t),
-    isVerified(t) && h('span', { class: 'tag ok', title: 'The content matches its expected checksum' }, icon('shield', 's'), 'Verified'),
+    isVerified(t) && h('span', { class: 'tag ok', title: 'The content matched its expected checksum when it arrived' }, icon('shield', 's'), 'Verified'),
     withNodes && !ended(t) && t.owner && h('span', { class: 'tag soft' }, `on ${t.owner.node}`),
     takeover && h('span', { class: 'tag move' }, icon('hop', 's'), `Taken over from ${takeover.takenFrom.node}`),
   ];
@@ -106,18 +110,20 @@ const repeatsWarning = (t, reason) => t.warnings.some(({ code }) => reason.endsW
 
 // reasons replaces those of the server that may advise commands. The history has the whole message of an error.
 function reasons(page, t) {
+  if (isUploading(t)) return ['Keep this tab open until the file is sent.'];
   if (t.status === 'IDLE') return [t.upload?.spooled ? 'The transfer is waiting for its content.' : 'The transfer has not been started.'];
   if (t.skipped) return ['Nothing was fetched, because the destination exists.'];
   if (t.status === 'COMPLETED') return page.reasons.slice(1).filter((reason) => !repeatsWarning(t, reason)); // the first one repeats the status
-  if (!t.error) return page.reasons;
+  const local = page.reasons.map((reason) => (reason === t.waitReason ? waitText(t) : reason));
+  if (!t.error) return local;
   if (awaitsRepair(t)) return [explainError(t), 'Correct the URL or the credentials, and resume the transfer.'];
   if (needsEdit(t)) return [explainError(t), 'If the link has expired or needs a login, choose Edit and enter a new URL or headers.'];
-  return page.reasons.map((reason) => (reason.endsWith(`[${t.error.code}]`) ? `last failure: ${explainError(t)}` : reason));
+  return local.map((reason) => (reason.endsWith(`[${t.error.code}]`) ? `last failure: ${explainError(t)}` : reason));
 }
 
 function amountLabel(t) {
   if (t.status === 'CANCELED') return 'Canceled at'; // its partial data is deleted
-  return sending(t) ? 'Sent' : 'Stored';
+  return sending(t) || isUploading(t) ? 'Sent' : 'Stored';
 }
 
 function progress(page, t) {
@@ -161,17 +167,26 @@ function fileStep(t) {
   if (ended(t)) return step(statusIcon(lower(t.status)), t.skipped ? 'This file was skipped' : outcomes[t.status], dateText(t.finishTime));
   const declared = Object.keys(checksumNames).find((kind) => t.checksums?.[kind]);
   const arrival = arrivalOf(t);
-  return step(statusIcon(lower(t.status)), declared ? 'This file is verified' : 'This file arrives',
+  return step(statusIcon(statusOf(t)[0]), declared ? 'This file is verified' : 'This file arrives',
     declared && `against its ${checksumNames[declared]} checksum`,
     arrival && `at about ${timeText(arrival)}`,
     t.removeSource && 'Then its source is removed.',
     awaitsRepair(t) && t.attentionDeadline && `It fails ${dateText(t.attentionDeadline)} unless it is resumed.`);
 }
 
+// noticeOf returns the values for the messages of a transfer.
+function noticeOf(t) {
+  const { id, status } = t;
+  if (!ended(t)) return { id, total: 1 };
+  const succeeded = status === 'COMPLETED';
+  const error = succeeded ? '' : t.error?.message ?? '';
+  return { id, total: 1, completed: 0, failed: 0, canceled: 0, [lower(status)]: 1, succeeded, status, error };
+}
+
 function next({ group, task }, t) {
   const following = [
     taskStep(t, 'when this transfer has finished, with any outcome'),
-    notificationSteps(t.notifications),
+    notificationSteps(t.notifications, noticeOf(t)),
     group && groupSteps(group, task, t.id),
   ].flat(2).filter(Boolean);
   if (ended(t) && following.length === 0) return null;

@@ -2,9 +2,10 @@
 
 import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
+import { fileName } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { attemptButton } from '../lib/widgets.js';
-import { awaitsRepair, lossOf, name, serverOf } from './describe.js';
+import { awaitsRepair, done, lossOf, name, serverOf } from './describe.js';
 import { formatRate, headersField, parseHeaders, parseRate, priorityField, rateFieldOf } from './options.js';
 
 const update = 'TransferService/UpdateTransfer';
@@ -15,11 +16,16 @@ export const continuations = {
   FAILED: { label: 'Retry after saving', method: 'TransferService/RetryTransfer' },
 };
 
-// needsEdit reports that a server has responded with 403, which a retry alone would repeat. The login of a remote is
-// changed under Remotes.
+// needsEdit reports that a server has responded with 403, which a retry alone would repeat.
 export function needsEdit(t) {
   const forbidden = t.error?.code === 'http.status' && t.error.webErrorStatus === 'FORBIDDEN';
-  return t.status === 'FAILED' && forbidden && !t.source?.remote && !t.destination?.remote && may(update);
+  return forbidden && mayCorrectURL(t);
+}
+
+// The URL and the login of a remote are changed under Remotes.
+export function mayCorrectURL(t) {
+  const hasOwnURL = !t.source?.remote && !t.destination?.remote && !serverOf(t)?.url.startsWith('file:');
+  return t.status === 'FAILED' && hasOwnURL && may(update);
 }
 
 export function editButton(page, t) {
@@ -52,14 +58,24 @@ const requestFields = (t) => [
     name: 'url', label: 'New URL', spellcheck: 'false', autocomplete: 'off', placeholder: serverOf(t)?.url,
     hint: 'Leave empty to keep the URL. Credentials are not sent to another host.',
   },
+  mayRename(t) && {
+    name: 'nameLater', label: 'Name the file after the new URL', type: 'checkbox', hint: `Otherwise it is saved as ${name(t)}.`,
+    checked: name(t) === fileName(t.source.url) && !lossOf(t),
+  },
   { ...headersField, hint: 'Each replaces the header of the same name. A name without a value removes the header.' },
-];
+].filter(Boolean);
+
+function mayRename(t) {
+  const isPlainDownload = t.direction === 'DOWNLOAD' && !t.sync && !t.removeSource && t.mirrors.length === 0;
+  const hasBegun = done(t) > 0 || t.attemptHistory.some(({ error }) => !error);
+  return isPlainDownload && !hasBegun && /^https?:/i.test(t.source.url);
+}
 
 // changes returns a request with only the values that the user has changed.
-function changes(t, { url = '', headers = '', limitRate, priority }) {
+function changes(t, { url = '', nameLater, headers = '', limitRate, priority }) {
   const parsed = parseHeaders(headers);
   const request = { id: t.id, headers: parsed.filter((header) => header.value), removeHeaders: parsed.filter((header) => !header.value).map((header) => header.name) };
-  if (url.trim()) request.url = url.trim();
+  if (url.trim()) Object.assign(request, { url: url.trim(), nameLater });
   if (limitRate !== formatRate(t.limitRate)) request.limitRate = parseRate(limitRate);
   if (priority !== t.priority) request.priority = priority;
   return request;

@@ -29,7 +29,7 @@ export function loginForm(page, t) {
   };
   return h('form', { key: 'login', class: 'card pad note approval login', onsubmit },
     h('h2', {}, `Log in to ${hostOf(url)}`),
-    field({ name: 'user', label: 'User', value: page.user, required: true, pattern: '[^:]+', autocomplete: 'off', autocapitalize: 'off' }),
+    field({ name: 'user', label: 'User', value: page.user, required: true, pattern: '[^:]+', title: 'A user name cannot contain a colon.', autocomplete: 'off', autocapitalize: 'off' }),
     field({ name: 'password', label: 'Password', type: 'password', autocomplete: 'new-password', hint: 'It is stored encrypted and never shown.' }),
     loss && h('p', { class: 'bad' }, `The transfer ${loss}.`),
     h('button', { class: loss ? 'danger' : 'primary' }, 'Log in and retry'));
