@@ -220,7 +220,7 @@ func TestEditTheRateOfARunningTransfer(t *testing.T) {
 	p.isNotVerified()
 }
 
-// The browser saves a completed file, also behind a proxy. If the file is gone, the page says so.
+// The browser saves a completed file, also behind a proxy. If the file was replaced or is gone, the page says so.
 func TestDownloadACompletedFile(t *testing.T) {
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 300_000})
@@ -230,6 +230,11 @@ func TestDownloadACompletedFile(t *testing.T) {
 	p := visit(t, behindProxy(t, s), "#/transfers?search="+name)
 	folder := p.download("Download " + name)
 	verify(t, origin, filepath.Join(folder, name))
+	s.write(t, name)
+	p.press("Download " + name)
+	p.shows(".outcome.bad", "Download "+name+": ")
+	p.picture("replaced")
+	p.press("Dismiss the message")
 	check(t, os.Remove(filepath.Join(s.files, name)))
 	p.press("Download " + name)
 	p.shows(".outcome.bad", "Download "+name+": ")
