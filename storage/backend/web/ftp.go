@@ -57,7 +57,7 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 	if e != nil {
 		return nil, e
 	}
-	h := hop{url: u, method: http.MethodGet, trusted: true, cookies: &cookies.Jar{}}
+	h := hop{url: u, requested: u, method: http.MethodGet, trusted: true, cookies: &cookies.Jar{}}
 	if req.DescribesOnly() {
 		h.method = http.MethodHead
 	}
