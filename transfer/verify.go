@@ -34,9 +34,16 @@ func (s *State) Digests() []string {
 // hasAnyChecksum reports whether the result has a checksum that was declared, requested or sent by the server.
 func (s *State) hasAnyChecksum() bool { return s.wantsSHA256() || s.Gen.ServerChecksum.Algorithm != "" }
 
-// HashesOnTheFly reports whether digests must be computed during the download, using a single connection, because the
-// destination cannot be read back before it is published.
+// HashesOnTheFly reports whether digests must be computed during the download, because the destination cannot be read
+// back before it is published.
 func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Digests()) > 0 }
+
+// HashesInParallel reports whether such a download may send a request for each part in order to use several connections.
+// It may if only a web server's checksum needs the digest, which must not slow it down. The Hub limits requests.
+func (s *State) HashesInParallel() bool {
+	source := s.SourceScheme()
+	return !s.wantsSHA256() && source.OverHTTP() && !source.Hashes
+}
 
 // comparable reports whether the content should be checked against the digest that the server sent. Between buckets, it
 // is checked only if that does not limit the copy to one connection.

@@ -429,6 +429,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 		Refetched:   t.cfg.Meter.Refetched,
 		Window:      t.followReader(ctx),
 	}
+	cfg.ManyRequests = !cfg.MayExpire && state.HashesInParallel()
 	if state.Spec.Piped() {
 		cfg.PartRetries = state.Spec.Retries
 		cfg.PartRetryFor = state.Spec.RetryFor

@@ -137,7 +137,10 @@ func mayExpire(url string) bool {
 func mayLoseAccess(req *backend.Request) bool {
 	const shortestSignature = 20
 	_, query, _ := strings.Cut(req.URL, "?")
-	hasCredential := slices.ContainsFunc(req.Headers, func(h place.Header) bool { return place.IsCredential(h.Name) })
+	hasCredential := slices.ContainsFunc(req.Headers, func(h place.Header) bool {
+		isPassword := strings.HasPrefix(strings.ToLower(h.Value), "basic ")
+		return place.IsCredential(h.Name) && !isPassword
+	})
 	return hasCredential || mayExpire(req.URL) || (place.SchemeOf(req.URL).TakesHTTPOptions() && len(query) >= shortestSignature)
 }
 

@@ -69,6 +69,9 @@ func (f *fetcher) assign(first, last int) assignment {
 
 func (f *fetcher) startNext() bool {
 	id := f.lastWorker + 1
+	if f.hashesInParallel() {
+		return f.hashAllowsWorker() && f.startInOrder(id)
+	}
 	if f.Window != nil && f.Gen.Resumable {
 		return f.startInOrder(id)
 	}

@@ -55,8 +55,9 @@ type Config struct {
 	// They are set if the source cannot deliver the part again on a later attempt.
 	PartRetries  int
 	PartRetryFor time.Duration
-	// Hash enables computing digests as the bytes arrive, over a single connection.
-	Hash bool
+	// Hash enables computing digests as the bytes arrive. That takes a single connection, unless ManyRequests allows a
+	// request for each part.
+	Hash, ManyRequests bool
 	// Digests lists the hash algorithms to compute. Unless Hash or Window is set, the stored bytes are read back and hashed
 	// in the background.
 	Digests []string
@@ -119,7 +120,7 @@ type fetcher struct {
 	warning         *errcode.Error
 	coolUntil       time.Time
 	// hash hashes parts from memory, and background reads them back from the store. At most one of them is set.
-	hash       *Hasher
+	hash       *hashQueue
 	background *backgroundHasher
 	// bestLatency is the shortest response time that hashSpan has seen.
 	bestLatency time.Duration
@@ -154,6 +155,8 @@ type (
 	}
 	// answered reports that the server has responded to a worker.
 	answered struct{ worker *worker }
+	// partOpened wakes the loop, which may start another worker once a part has its buffer; see hashQueue.
+	partOpened struct{}
 	// committing reports the start of a commit in the background.
 	committing struct{}
 	// committed is the result of a commit.
@@ -228,14 +231,14 @@ func Fetch(run *Run, cfg Config) {
 	if cfg.Store.Limits().InOrder {
 		f.appends = newAppendQueue()
 	}
-	if f.needsOrder() || !cfg.Gen.Resumable {
-		most = 1
-	}
 	switch {
 	case cfg.Hash:
-		f.hash = NewHasher(cfg.Digests, &cfg.Gen)
+		f.hash = newHashQueue(NewHasher(cfg.Digests, &cfg.Gen))
 	case len(cfg.Digests) > 0 && cfg.Window == nil && cfg.Gen.Plan.Count() != 1:
 		defer f.startHashing()()
+	}
+	if f.appends != nil || !cfg.Gen.Resumable || (cfg.Hash && !f.mayHashInParallel()) {
+		most = 1
 	}
 	f.inOrder = !f.Gen.Ledger.Has(f.Gen.Plan.Count())
 	f.connectionLimit = min(most, held)

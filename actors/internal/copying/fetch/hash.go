@@ -25,15 +25,6 @@ func NewHasher(digests []string, gen *transfer.Generation) *Hasher {
 	return &Hasher{Digester: content.NewDigester(digests...)}
 }
 
-// add hashes a part from memory, unless it was hashed before.
-func (h *Hasher) add(offset int64, data []byte) (state []byte, size int64) {
-	if offset == h.Size {
-		_, _ = h.Write(data) // never fails
-		h.Size += int64(len(data))
-	}
-	return h.State(), h.Size
-}
-
 // Extend reads back and hashes the stored bytes up to end.
 func (h *Hasher) Extend(ctx context.Context, store backend.PartWriter, up transfer.UploadRef, end int64) error {
 	body, err := store.ReadBack(ctx, backend.Upload(up), end)

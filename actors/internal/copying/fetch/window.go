@@ -54,8 +54,7 @@ func (f *fetcher) isBeyondWindow(part int) bool {
 }
 
 // shortenRun limits how many consecutive parts a worker is assigned, and frees the rest for other workers. This keeps
-// all connections close together in the file, so that they fit in the sliding window or the background hasher can keep
-// up.
+// all connections close together in the file, so that they fit in the sliding window or the hash can keep up.
 func (f *fetcher) shortenRun(id int) {
 	const noWorker = -1
 	var size int64
@@ -64,6 +63,8 @@ func (f *fetcher) shortenRun(id int) {
 		return
 	case f.Window != nil:
 		size = f.Window.size / int64(f.connectionLimit)
+	case f.hashesInParallel():
+		size = f.Gen.Plan.PartSize
 	case f.keepsNearHash():
 		size = f.hashSpan() / int64(f.tuner.Target())
 	default:

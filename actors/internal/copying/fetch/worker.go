@@ -160,6 +160,11 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 		<-w.tokens
 		return false, nil, storeErr
 	}
+	if w.hashesInParallel() {
+		w.hash.enter(offset)
+		defer w.hash.leave(offset)
+		w.messages <- partOpened{}
+	}
 	if sparse, ok := pw.(backend.SparseSink); ok && w.Gen.Metadata.Sparse {
 		sparse.UseHoles()
 	}
@@ -177,6 +182,9 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 		return false, err, storeErr
 	case !whole:
 		return w.commitBeginning(pw) && err == nil, err, nil
+	case w.hashesInParallel() && !w.awaitHash(offset):
+		w.drop(pw)
+		return false, nil, nil
 	}
 	w.commit(pw, offset)
 	if ended {
