@@ -119,6 +119,8 @@ type Response struct {
 	// ModTime is the Last-Modified date, or zero.
 	ModTime     time.Time
 	ContentType string
+	// Moved is set if the request was redirected, and only permanently.
+	Moved bool
 	// NextLink is the target of a Link header with rel="next", or "". It may be relative, and its query string may
 	// contain secrets.
 	NextLink string

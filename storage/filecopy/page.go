@@ -37,7 +37,15 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (refusal *
 	if err != nil {
 		return nil, err
 	}
-	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Encoded: encoding != "", Redacted: resp.Redacted}
+	response := webpage.Content{
+		Type:     resp.ContentType,
+		Head:     head,
+		Listing:  c.Listing,
+		Size:     resp.Size,
+		Encoded:  encoding != "",
+		Moved:    resp.Moved,
+		Redacted: resp.Redacted,
+	}
 	result, finding := webpage.Judge(c.Spec, response, nil)
 	if result == webpage.NeedsPrevious {
 		previous, err := c.Previous(ctx)

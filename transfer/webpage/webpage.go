@@ -8,7 +8,7 @@
 //     rejected if a binary or tabular format is expected.
 //  3. The request alone does not reject a static file (one with a date or strong ETag), unless the server labels it as
 //     HTML. Generic output names such as page.txt are not evidence either.
-//  4. A page is rejected after a redirect to a login URL.
+//  4. A page is rejected after a redirect to a login URL, unless it is a static page that moved there permanently.
 //  5. A folder index is rejected in place of a file from a listing, and for a move, which would remove the folder.
 //
 // See [JudgeUpload] for upload responses.
@@ -41,6 +41,8 @@ type Content struct {
 	// Encoded is set if the response is compressed. Head then holds decompressed bytes, while Size is the compressed
 	// size.
 	Encoded bool
+	// Moved is set if the request was redirected, and only permanently.
+	Moved bool
 	// Redacted holds the response's final URL and headers, if known.
 	Redacted content.Response
 }
@@ -187,7 +189,7 @@ func objection(spec *request.Spec, response *Content) string {
 		return ""
 	case asksForFile(source):
 		return "the URL looks like a file download"
-	case leadsToLogin(source, response.Redacted.ActualURL):
+	case leadsToLogin(source, response.Redacted.ActualURL) && !response.isMovedPage():
 		return "the request was redirected to login page " + response.Redacted.ActualURL
 	case (response.Listing != Unlisted || spec.RemoveSource) && isFolderIndex(response):
 		return "it is a folder index"
@@ -209,6 +211,10 @@ func isPageWithDot(source string, response *Content) bool {
 func (c *Content) isShownAsPage() bool {
 	return isHTMLType(c.Type) && c.Redacted.Header("Content-Disposition") == ""
 }
+
+// isMovedPage reports whether the response is a static page at a new URL, such as documentation about logins. A redirect to
+// a login form is temporary, since browsers would otherwise remember it.
+func (c *Content) isMovedPage() bool { return c.Moved && isStored(&c.Redacted) }
 
 // isStoredFile reports whether the response is a static file that the server does not label as HTML.
 func (c *Content) isStoredFile() bool { return isStored(&c.Redacted) && !isHTMLType(c.Type) }

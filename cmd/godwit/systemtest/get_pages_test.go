@@ -41,6 +41,8 @@ type pageCase struct {
 	mediaType, body string
 	// header is a further header of the response, and accept the Accept header of the request.
 	header, accept string
+	// status is that of the redirect, by default 302.
+	status int
 }
 
 // pageSite serves one case.
@@ -62,7 +64,7 @@ func newPageSite(t *testing.T, c pageCase) *pageSite {
 		case s.loggedIn.Load():
 			_, _ = io.WriteString(w, zipStart)
 		case c.target != "" && r.RequestURI == c.path:
-			http.Redirect(w, r, strings.Replace(c.target, "@", other.URL, 1), http.StatusFound)
+			http.Redirect(w, r, strings.Replace(c.target, "@", other.URL, 1), cmp.Or(c.status, http.StatusFound))
 		default:
 			s.send(w, r)
 		}
@@ -170,6 +172,8 @@ func TestHarmlessDownloads(t *testing.T) {
 		{path: "/x7Kq", target: "@/2024/waders.html"},
 		{path: "/x7Kq", target: "@/articles/waders", name: "page.tmp"},
 		{path: "/x7Kq", target: "@/blog/logins-explained"},
+		{path: "/manual/auth", target: "/manual/sso", status: 301, header: "Last-Modified: " + someDate},
+		{path: "/cli/old", target: "/cli/login/", status: 308, header: `ETag: "page"`},
 		{path: "/index.php?title=Godwit", target: "/wiki/Godwit"},
 		{path: "/abs/2301.07041"},
 		{path: "/abs/2301.07041", target: "/paper/2301.07041v2"},
@@ -290,6 +294,8 @@ func TestPageInPlaceOfTheFileFails(t *testing.T) {
 		{path: "/latest", name: "system.raucb"},
 		{path: "/run.xyz", target: "@/welcome", name: "run.txt"},
 		{path: "/builds/latest", target: "/login", body: plainPage},
+		{path: "/builds/newest", target: "/login", status: 301},
+		{path: "/builds/nightly", target: "/login", header: "Last-Modified: " + someDate},
 		{path: "/get.php?id=3", target: "/login.html", body: plainPage},
 		{path: "/cells.h5ad", target: "/login"},
 		{path: "/SRR1.sra", target: "@/maintenance.html"},

@@ -345,6 +345,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 		return nil, network.OpenError(e, h.url)
 	}
 	r.Redacted = network.RedactedResponse(h.url, x.Response.StatusCode, header)
+	r.Moved = h.redirects > 0 && !h.temporary
 	r.NextLink = network.NextLink(header)
 	r.Checksum = h.checksum(header, r)
 	config := *c.config

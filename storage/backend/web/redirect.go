@@ -39,6 +39,8 @@ type hop struct {
 	withheld bool
 	// attempted lists the origins for which this chain has started a login attempt.
 	attempted []string
+	// temporary is set if a redirect so far was not permanent.
+	temporary bool
 	// cookies is the redirect chain's cookie jar.
 	cookies *cookies.Jar
 	// redirectHeaders holds the headers of the redirects so far, which may have the checksum of the requested file.
@@ -81,6 +83,7 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	n.trusted = h.trusted && network.SameOrigin(h.url, target)
 	n.url = target
 	n.redirects++
+	n.temporary = h.temporary || (status != http.StatusMovedPermanently && status != http.StatusPermanentRedirect)
 	if login != "" || !network.SameOrigin(h.url, target) {
 		n.login = login
 	}
