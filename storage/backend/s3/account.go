@@ -68,6 +68,7 @@ func (s *Backend) As(a Account) (*Backend, error) {
 	}
 	if a.Authorities != "" {
 		cfg.RootCAs = withAuthorities(cfg.RootCAs, a.Authorities)
+		cfg.authorities += "\n" + a.Authorities
 	}
 	cfg.proxy = cmp.Or(a.Proxy, cfg.proxy)
 	return New(cfg)
@@ -94,6 +95,7 @@ func (c *Config) useProfile(name string) error {
 	c.Addressing = Addressing(p.Addressing)
 	if p.CABundle != "" {
 		bundle, err := textfile.ReadFile(p.CABundle)
+		c.authorities = string(bundle)
 		c.RootCAs = x509.NewCertPool()
 		if err != nil || !c.RootCAs.AppendCertsFromPEM(bundle) {
 			return fmt.Errorf("ca_bundle of profile %q contains no readable certificate", name)

@@ -44,6 +44,8 @@ type Config struct {
 	AwaitRenewal bool
 	// RootCAs, if not nil, replaces the system roots for HTTPS endpoints.
 	RootCAs *x509.CertPool
+	// authorities holds the user's certificates among RootCAs in PEM form, for the targets of redirects.
+	authorities string
 	// Pool provides part buffers. It is required by [New].
 	Pool *backend.BufferPool
 	// Reserved, if not nil, reports whether "bucket/key" belongs to the state store. Access to such objects fails with
@@ -130,6 +132,7 @@ func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, er
 	c.find = find
 	c.profiles = settings.Profiles
 	if c.RootCAs == nil && settings.CABundle != nil {
+		c.authorities = string(settings.CABundle)
 		c.RootCAs = x509.NewCertPool()
 		if !c.RootCAs.AppendCertsFromPEM(settings.CABundle) {
 			return c, objstore.Invalid("open", "AWS_CA_BUNDLE", "contains no certificate")

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
@@ -52,9 +53,11 @@ func (s *Backend) follow(ctx context.Context, req backend.Request, to *redirect)
 	if network.LosesTLS(to.from, target) {
 		return nil, info, errcode.Errorf(errcode.Downgrade, "insecure redirect from https to %s: content could be modified in transit", target.Host)
 	}
+	route := s.network
+	route.Authorities = strings.TrimSpace(route.Authorities + "\n" + s.cfg.authorities)
 	r, err := s.web.Open(ctx, backend.Request{
 		URL:          target.String(),
-		Network:      s.network,
+		Network:      route,
 		Offset:       req.Offset,
 		Length:       req.Length,
 		Size:         info.Size,

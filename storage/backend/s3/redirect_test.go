@@ -1,6 +1,7 @@
 package s3_test
 
 import (
+	"encoding/pem"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +12,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/aws"
 	"godwit/storage/backend/web"
 	"godwit/transfer/errcode"
 )
@@ -35,7 +37,7 @@ func TestRedirectedDownload(t *testing.T) {
 		"egress rules": {serve(object), network.Policy{}, errcode.Egress},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cdn := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			cdn := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				for header := range r.Header {
 					if header == "Authorization" || strings.HasPrefix(header, "X-Amz-") {
 						t.Errorf("the CDN received %s", header)
@@ -58,7 +60,12 @@ func TestRedirectedDownload(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer routes.Close()
-			store, err := s3.New(s3.Config{Pool: backend.NewBufferPool(1 << 20), Endpoint: gateway.URL, Keys: s3.Keys{ID: "id", Secret: "key", Session: "token"}})
+			cfg := s3.Config{Pool: backend.NewBufferPool(1 << 20), Endpoint: gateway.URL, Keys: s3.Keys{ID: "id", Secret: "key", Session: "token"}}
+			bundle := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cdn.Certificate().Raw})
+			if cfg, err = cfg.WithSettings(aws.Settings{CABundle: bundle}, nil); err != nil {
+				t.Fatal(err)
+			}
+			store, err := s3.New(cfg)
 			if err != nil {
 				t.Fatal(err)
 			}
