@@ -8,6 +8,9 @@ godebug x509negativeserial=1
 // On macOS, trust the keychain even if SSL_CERT_FILE is set for other programs.
 godebug x509sslcertoverrideplatform=0
 
+// Offer an X25519 key share at once. Otherwise a server without ML-KEM and P-384 needs a second hello.
+godebug tlsdemote256ecc=0
+
 // Some npm packages of examples/typescript contain Go files.
 ignore node_modules
 

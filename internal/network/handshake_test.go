@@ -23,3 +23,18 @@ func TestServerWithOnlyRSAKeyExchange(t *testing.T) {
 		t.Errorf("got %v for %v", e, err)
 	}
 }
+
+func TestServerWithOnlyX25519NeedsOneHello(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.TLS = &tls.Config{CurvePreferences: []tls.CurveID{tls.X25519}}
+	server.StartTLS()
+	defer server.Close()
+	resp, err := server.Client().Get(server.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	if resp.TLS.HelloRetryRequest {
+		t.Error("the server asked for a second hello")
+	}
+}
