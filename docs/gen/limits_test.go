@@ -38,6 +38,7 @@ var limits = map[string]string{
 	"size of a list, Metalink or checksum file on a server":    "cmd/godwit/internal/create.maxDocument",
 	"wildcard matches in `cp` or `mv` without `-r`":            "cmd/godwit/internal/create.maxMatches",
 	"files in a `cp`, `mv` or `put` with several sources":      "cmd/godwit/internal/create.maxTargets",
+	"pages per list":                                     "internal/manifest.maxPages",
 	"paths per sync":                                     "syncs/plan.MaxPaths",
 	"listed paths and checksums per command":             "syncs/plan.MaxListItems",
 	"total size of listed paths and checksums":           "syncs/plan.maxListBytes",

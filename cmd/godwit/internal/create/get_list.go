@@ -98,7 +98,11 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 		return nil, err
 	}
 	pages, err := manifest.ReadPages(r.input, cli.MaxList, func(url string) (manifest.Page, error) {
-		return r.documents.read(ctx, s, "--input-file", url, template)
+		page, err := r.documents.read(ctx, s, "--input-file", url, template)
+		if err != nil && url != r.input {
+			err = cli.WithLocation(err, "next page")
+		}
+		return page, err
 	})
 	if err != nil {
 		return nil, cli.WithLocation(err, "--input-file")
