@@ -18,7 +18,8 @@
 // A rollback of the state store can lose a join, so a group that was open at the time fails instead of firing.
 //
 // Membership cannot shrink and the policy cannot change until the task has run. A retry inherits both, and the
-// group prevents its members' records from expiring; see [State.HoldsMember].
+// group prevents its members' records from expiring; see [State.HoldsMember]. A retry leaves out only a failed member
+// whose file another member writes.
 //
 // The task is created before the TRIGGERED phase is recorded. Its ID is derived from the group's ID, so
 // concurrent owners create only one task.

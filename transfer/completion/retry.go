@@ -10,6 +10,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/request"
 )
 
 // maxLostShown is the maximum number of canceled or removed members listed in a message.
@@ -28,9 +29,9 @@ func (s *State) IsRetryOf(parent *State) bool {
 // the parent's, so that a repeated retry finds the same group. An expired deadline is removed.
 //
 // If the parent did not meet its policy, the retry has the same members and policy. Otherwise it has only the failed
-// members. RetrySpec fails with state.conflict if a retry is not possible.
+// members. Either leaves out superseded members. RetrySpec fails with state.conflict if a retry is not possible.
 func RetrySpec(parent State, current Current, now time.Time) (spec Spec, members []string, _ *errcode.Error) {
-	if why := parent.WhyNoRetry(current); why != "" {
+	if why := parent.whyNoRetry(current, parent.lostMembers(current)); why != "" {
 		return Spec{}, nil, (&machine{State: parent}).refuse(errcode.State, "retry", why)
 	}
 	spec = parent.Spec
@@ -41,18 +42,22 @@ func RetrySpec(parent State, current Current, now time.Time) (spec Spec, members
 		spec.Deadline = time.Time{}
 	}
 	if parent.missedPolicy() {
-		return spec, slices.Sorted(maps.Keys(parent.Members)), nil
+		return spec, parent.remainingMembers(current), nil
 	}
 	spec.Quorum = min(spec.Quorum, 1) // the parent already reached it
 	return spec, parent.failedMembers(current), nil
 }
 
-// WhyNoRetry returns a message that explains why the group cannot be retried and what to do instead. It returns "" if
-// the group can be retried.
+// WhyNoRetry returns a message that explains why a retry of the group is impossible or would fail again, and what to do
+// instead. Otherwise it returns "". [RetrySpec] still allows a retry that would fail, because a source may be restored.
 func (s *State) WhyNoRetry(current Current) string {
+	return s.whyNoRetry(current, append(s.lostMembers(current), s.outdatedMembers(current)...))
+}
+
+func (s *State) whyNoRetry(current Current, lost []string) string {
 	startOver := fmt.Sprintf("; to start over, use 'godwit completion create %s --again' with its other flags", namespace.Plain(s.Spec.ID))
-	lost := s.lostMembers(current)
-	required := len(s.Members)
+	members := len(s.remainingMembers(current))
+	required := members
 	if s.Spec.Policy == Quorum {
 		required = s.Spec.Quorum
 	}
@@ -61,9 +66,9 @@ func (s *State) WhyNoRetry(current Current) string {
 		return "group has not finished yet"
 	case s.missedPolicy() && s.Err != nil && s.Err.Code == errcode.Members:
 		return "a retry cannot restore lost members" + startOver
-	case s.missedPolicy() && len(s.Members) < required:
+	case s.missedPolicy() && members < required:
 		return "not enough members to reach the quorum" + startOver
-	case s.missedPolicy() && len(s.Members)-len(lost) < required:
+	case s.missedPolicy() && members-len(lost) < required:
 		if len(lost) > maxLostShown {
 			lost = append(lost[:maxLostShown], fmt.Sprintf("and %d more cannot complete", len(lost)-maxLostShown))
 		}
@@ -89,13 +94,48 @@ func (s *State) lostMembers(current Current) (lost []string) {
 	return lost
 }
 
+// outdatedMembers describes the uploads that failed because the version of the file that they must send is gone.
+func (s *State) outdatedMembers(current Current) (outdated []string) {
+	for _, id := range s.failedMembers(current) {
+		t := current[id]
+		isPinned := t.Spec.Direction == request.Upload && !t.Spec.BetweenServers()
+		if isPinned && t.Phase == transfer.PhaseFailed && t.Err != nil && t.Err.Code == errcode.SourceChanged {
+			outdated = append(outdated, fmt.Sprintf("the source of member %s (%s) has changed", namespace.Plain(id), t.Spec.ShortName()))
+		}
+	}
+	return outdated
+}
+
+// remainingMembers returns the sorted IDs of the members that are not superseded.
+func (s *State) remainingMembers(current Current) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Members)), func(id string) bool { return s.isSuperseded(id, current[id]) })
+}
+
+// isSuperseded reports whether a member failed and its command was repeated, as after an edit of the source, so that
+// another member writes the same file. A POST request is never superseded, because each has its own effect. t is the
+// member's current state, or nil.
+func (s *State) isSuperseded(id string, t *transfer.State) bool {
+	if t == nil || t.Phase != transfer.PhaseFailed || !t.Spec.HasDerivedID() {
+		return false
+	}
+	writesFile := t.Spec.Direction != request.Upload || t.MayWriteFile()
+	_, isRepeated := s.Members[namespace.Derive(id, nextInSeries)]
+	return writesFile && isRepeated
+}
+
+// nextInSeries returns the derived ID that follows an unqualified one.
+func nextInSeries(id string) string {
+	base, _, _ := strings.Cut(id, "-")
+	return request.SeriesID(base, request.NumberInSeries(id, base)+1)
+}
+
 // failedMembers returns the members that are currently failed, plus those that a user retried after the group's outcome
 // was decided. The latter are included because the task would otherwise never learn that they completed. A retried
 // member counts even if its command was rerun without a completion group.
 func (s *State) failedMembers(current Current) (failed []string) {
 	for _, id := range s.Unsuccessful {
 		t := current[id]
-		if t == nil || t.Phase == transfer.PhaseCanceled {
+		if t == nil || t.Phase == transfer.PhaseCanceled || s.isSuperseded(id, t) {
 			continue
 		}
 		moved := t.Spec.CompletionGroup != "" && t.Spec.CompletionGroup != s.Spec.ID

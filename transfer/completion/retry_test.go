@@ -1,13 +1,17 @@
 package completion
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 // decidedGroup returns a group with the members a, b, c… Each has one letter in then for its phase at the
@@ -98,6 +102,60 @@ func TestRetryIsRejected(t *testing.T) {
 		parent, current := decidedGroup(tc.phase, tc.quorum, tc.then, tc.since)
 		if _, _, err := RetrySpec(parent, current, now); err == nil || err.Code != errcode.State || !strings.Contains(err.Message, tc.want) {
 			t.Errorf("%+v: got %v", tc, err)
+		}
+	}
+}
+
+// failedUpload returns a group that failed because of the upload id. Its other member has completed.
+func failedUpload(id, other, method string, cause errcode.Code) (State, Current) {
+	upload := &transfer.State{Phase: transfer.PhaseFailed, Err: &errcode.Error{Code: cause}}
+	upload.Spec = request.Spec{
+		ID:          id,
+		Direction:   request.Upload,
+		Method:      method,
+		Source:      place.EndAt("file:///files/a"),
+		Destination: place.EndAt("https://example.com/a"),
+	}
+	upload.Session.Protocol = outgoing.ProtocolPut
+	if method == "POST" {
+		upload.Session.Protocol = outgoing.ProtocolPost
+	}
+	return State{
+		Spec:         Spec{ID: "g", Policy: AllSucceeded},
+		Phase:        PhaseFailed,
+		Members:      map[string]transfer.Phase{id: transfer.PhaseFailed, other: transfer.PhaseCompleted},
+		Unsuccessful: []string{id},
+	}, Current{id: upload}
+}
+
+func TestRetryLeavesOutSupersededMembers(t *testing.T) {
+	id := request.DeriveID("a", "b")
+	for name, tc := range map[string]struct {
+		failed, other, method string
+		superseded            bool
+	}{
+		"repeated":          {id, id + "-2", "PUT", true},
+		"repeated again":    {id + "-9", id + "-10", "PUT", true},
+		"in a namespace":    {namespace.Qualify("my-team", id), namespace.Qualify("my-team", id+"-2"), "PUT", true},
+		"repetition failed": {id + "-2", id, "PUT", false},
+		"other file":        {id, request.DeriveID("a", "c") + "-2", "PUT", false},
+		"IDs of the user":   {"part", "part-2", "PUT", false},
+		"POST":              {id, id + "-2", "POST", false},
+	} {
+		parent, current := failedUpload(tc.failed, tc.other, tc.method, errcode.Status)
+		_, members, err := RetrySpec(parent, current, now)
+		if err != nil || !slices.Contains(members, tc.other) || slices.Contains(members, tc.failed) == tc.superseded {
+			t.Errorf("%s: got members %q, %v", name, members, err)
+		}
+	}
+}
+
+func TestRetryOfChangedSourceIsAllowedButNotAdvised(t *testing.T) {
+	for cause, advised := range map[errcode.Code]bool{errcode.SourceChanged: false, errcode.Status: true} {
+		parent, current := failedUpload("a", "b", "PUT", cause)
+		_, _, err := RetrySpec(parent, current, now)
+		if why := parent.WhyNoRetry(current); err != nil || (why == "") != advised {
+			t.Errorf("%s: got the reason %q and the error %v", cause, why, err)
 		}
 	}
 }
