@@ -69,10 +69,9 @@ func (r *Rollbacks) Recent() (time.Time, bool) {
 	return detected, time.Since(detected) < rollbackShownFor
 }
 
-// LostWriteBetween reports whether a rollback discarded a write made between start and end. A zero end means no upper
-// bound.
+// LostWriteBetween reports whether a rollback discarded a write made between start and end.
 func (r *Rollbacks) LostWriteBetween(start, end time.Time) bool {
 	return r != nil && slices.ContainsFunc(r.known.Load().GetLostWriteTimes(), func(lost *timestamppb.Timestamp) bool {
-		return !lost.AsTime().Before(start) && (end.IsZero() || lost.AsTime().Before(end))
+		return !lost.AsTime().Before(start) && lost.AsTime().Before(end)
 	})
 }

@@ -33,7 +33,7 @@ func (s *Requests) recreateCompletion(ctx context.Context, state completion.Stat
 	return s.createCompletion(ctx, message.OpCreateAgain, state)
 }
 
-// awaitsTask reports whether the group has a task that has yet to succeed. A command that was canceled before it
+// awaitsTask reports whether the group has a task that has not succeeded. A command that was canceled before it
 // started does not count, because that is how [Requests.CancelCompletion] cancels a group.
 func (c *Completion) awaitsTask() bool {
 	if c.Task == nil || c.State.Phase == completion.PhaseDone {
@@ -49,12 +49,17 @@ func (s *Requests) finishTask(ctx context.Context, t *task.State) error {
 	if t.MayInsist(time.Now()) && s.attemptTask(ctx, t) && t.Err != nil {
 		problem = "another attempt at the group's task failed: " + errcode.WithoutAdvice(t.Err.Message)
 	}
+	if t.Phase != task.PhaseSucceeded {
+		return undeliveredError(problem, t)
+	}
+	to, report := EndOfTask(t)
+	return entity.Ask(ctx, s.cluster, to, message.OpTaskEnded, report, nil)
+}
+
+// undeliveredError returns the error for a request that would leave a task without its group.
+func undeliveredError(problem string, t *task.State) error {
 	discard := "godwit task rm " + t.ID
-	switch t.Phase {
-	case task.PhaseSucceeded:
-		to, report := EndOfTask(t)
-		return entity.Ask(ctx, s.cluster, to, message.OpTaskEnded, report, nil)
-	case task.PhasePending, task.PhaseRunning:
+	if !t.Phase.Ended() {
 		discard = "godwit task cancel " + t.ID + " && " + discard
 	}
 	return errcode.Errorf(errcode.State, "%s; to try again: godwit task redeliver %s; to discard the task: %s", problem, t.ID, discard)

@@ -12,6 +12,7 @@ import (
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/task"
 )
 
 // CreateCompletion creates a completion group, or returns the existing one if the specs are the
@@ -96,9 +97,21 @@ func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]
 	})
 }
 
-// DeleteCompletion removes a group that is finished or has no members. With force, it also removes any open group.
+// DeleteCompletion removes a group that is finished or has no members. With force, it also removes any open group. A
+// task cannot run without its group, so the call fails with state.conflict until a failed task is canceled or removed.
 func (s *Requests) DeleteCompletion(ctx context.Context, id string, force bool) error {
+	c, err := s.askCompletion(ctx, id, message.OpGet)
+	if err != nil {
+		return err
+	}
+	if c.State.Phase.Ended() && c.awaitsTask() && !wasCanceled(&c.Task.State) {
+		return undeliveredError("the group's task has not succeeded", &c.Task.State)
+	}
 	return entity.Ask(ctx, s.cluster, completionAt(id), message.OpDelete, &clusterpb.DeleteCompletionCall{Force: force}, nil)
+}
+
+func wasCanceled(t *task.State) bool {
+	return t.Phase.Ended() && t.Err != nil && t.Err.Code == errcode.TaskCanceled
 }
 
 // withTask returns c with the state of its task added. A missing or quarantined task is left out rather than reported

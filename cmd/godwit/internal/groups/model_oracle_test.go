@@ -72,6 +72,9 @@ func (g *group) done() bool    { return g.shown.GetStatus() == pb.CompletionGrou
 func (g *group) ended() bool   { return client.CompletionEnded(g.shown.GetStatus()) }
 func (g *group) busy() bool    { return !g.gone && g.enabled && !g.ended() }
 
+// undelivered reports whether the group has a task that has not succeeded.
+func (g *group) undelivered() bool { return !g.gone && !g.done() && g.shown.GetTask() != nil }
+
 func (g *group) mayExpire() bool {
 	return g.ended() && time.Since(g.shown.GetFinishTime().AsTime()) > retention-recoveryTime
 }

@@ -162,12 +162,13 @@ func (w *world) createAgain() {
 	var shown pb.CompletionGroup
 	res := w.decode(&shown, args...)
 	old := w.current
-	if old != nil && old.busy() && shown.GetStatus() != pb.CompletionGroup_OPEN {
+	blocks := old != nil && (old.busy() || old.undelivered())
+	if blocks && shown.GetStatus() != pb.CompletionGroup_OPEN {
 		w.wantExit(res, 0, exitConflict)
 		w.require(!old.met || w.receiver != http.StatusOK, "an undelivered event blocks the next night, although the receiver is up")
 		return
 	}
-	if old != nil && old.busy() { // the command made an extra attempt
+	if blocks { // the command made an extra attempt
 		w.checkEvents()
 		w.require(old.accepted > 0, "%s was replaced before its event was delivered", old.id)
 		old.shown.Status = pb.CompletionGroup_DONE
@@ -270,7 +271,7 @@ func (w *world) removeGroup(g *group) {
 	}
 	switch res := w.godwit("completion", "rm", g.id); {
 	case res.exit == exitNotFound && g.mayExpire():
-	case g.busy():
+	case g.busy(), g.undelivered():
 		w.wantExit(res, exitConflict)
 	default:
 		w.wantExit(res, 0)

@@ -50,6 +50,7 @@ func TestCompletionScenarios(t *testing.T) {
 		"next night repeats a delivery":  "all-finished: receiver 503; add a ok; enable; redeliver; night; receiver 200; night",
 		"canceled group runs no task":    "all-finished on-failure: add a slow; add b 404; enable; group-rm; group-cancel & restart; group-retry; fix a",
 		"canceled group frees members":   "all-finished submit: add a ok; add b slow; group-cancel; group-cancel; enable; rm a; fix b",
+		"dead letter keeps its group":    "all-finished: receiver 410; add a ok; enable; group-rm; night; receiver 200; night",
 		"cancel comes too late":          "all-finished: receiver 503; add a ok; enable; group-cancel; receiver 200; redeliver; group-cancel",
 	} {
 		t.Run(name, func(t *testing.T) { play(t, scenario) })
