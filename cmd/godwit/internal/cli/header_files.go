@@ -2,7 +2,6 @@ package cli
 
 import (
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -32,7 +31,7 @@ func (a *App) ReadHeaderFiles(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// headerLines returns the headers that one value of a flag stands for.
+// headerLines returns the headers that one value of a flag stands for. A file may have blank lines and comments.
 func (a *App) headerLines(flag, value string) ([]string, error) {
 	name, isFile := strings.CutPrefix(value, "@")
 	if !isFile {
@@ -44,6 +43,16 @@ func (a *App) headerLines(flag, value string) ([]string, error) {
 		w.CloseWithError(Usagef("standard input was already read by %s", flag))
 		a.Stdin = used
 	}
-	isBlank := func(line string) bool { return strings.TrimSpace(line) == "" }
-	return slices.DeleteFunc(strings.Split(text, "\n"), isBlank), err
+	var headers []string
+	for i, line := range strings.Split(text, "\n") {
+		line = strings.TrimSpace(line)
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		if _, err := ParseHeaders([]string{line}); err != nil {
+			return nil, Usagef("%s %s: line %d: %v", flag, value, i+1, err)
+		}
+		headers = append(headers, line)
+	}
+	return headers, err
 }
