@@ -10,7 +10,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/client"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // lateOrigin has any file, but those whose names begin with "late" only after publish is called. requests counts the
@@ -135,6 +137,19 @@ func TestNoRetryWithoutItsMember(t *testing.T) {
 		check(t, s.Delete(t.Context(), id+"-late"))
 		p.until(`%s === undefined`, control("Retry "+id))
 		p.shows(".figures", "Failed\n1")
+	}
+}
+
+func TestRejectedURLsLeaveNoGroup(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	id := unique("rejected")
+	p := visit(t, s, "#/add")
+	p.fill("completionGroup", id)
+	p.downloadAll("htp://127.0.0.1", s.files+"/", "a.bin", "b.bin")
+	p.blames("urls", "must start with")
+	if g, err := s.CompletionGroup(t.Context(), id); client.CodeOf(err) != string(errcode.CompletionNotFound) {
+		t.Errorf("got the group %v and the error %v, want no group", g, err)
 	}
 }
 

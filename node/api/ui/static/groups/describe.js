@@ -114,7 +114,8 @@ export function retryButton(page, g) {
     const { transfers, nextPageToken } = await call('TransferService/ListTransfers', request);
     const losses = lossesView(nextPageToken ? null : transfers);
     if (losses && !await ask({ title: `${label}?`, content: losses, action: 'Retry', danger: true })) return;
-    await page.act(label, method, { id });
+    await call(method, { id });
+    page.say(`${label}: started.`);
   };
   return canRetry(g) && may(method) && attemptButton(page, 'Retry', g.id, retry);
 }

@@ -2,7 +2,7 @@
 
 import { card, dateText, figures, head, labelLinks, panel, split, steps } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { count, duration, moment, secondsBetween } from '../lib/format.js';
+import { count, duration, moment, secondsBetween, sum } from '../lib/format.js';
 import { badge, bar, facts, table } from '../lib/widgets.js';
 import { editButton } from '../transfers/edit.js';
 import { completionStatus, enableButton, finishedMembers, groupEnded, groupPercent, retryButton, withTask } from './describe.js';
@@ -41,6 +41,9 @@ export function view(page) {
   ];
 }
 
+// The wait for somebody to retry a group does not count toward its duration.
+const secondsOf = ({ createTime, finishTime }) => (finishTime ? secondsBetween(createTime, finishTime) : 0);
+
 function progress(g) {
   const { total, failed, canceled } = g.members;
   return h('section', { key: 'progress', class: 'card pad note' },
@@ -48,7 +51,7 @@ function progress(g) {
       ['Finished', finishedMembers(g).toLocaleString(), `of ${count(total, 'transfer')}`],
       ['Failed', failed.toLocaleString()],
       ['Canceled', canceled > 0 && canceled.toLocaleString()],
-      ['Took', g.finishTime && duration(secondsBetween(g.createTime, g.finishTime))],
+      ['Took', g.finishTime && duration(sum(g.rounds, secondsOf))],
     ]),
     bar(`Progress of ${g.id}`, groupPercent(g, g.listed), 100));
 }

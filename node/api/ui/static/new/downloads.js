@@ -35,7 +35,7 @@ export async function startDownloads(job, values, signal) {
   const { ids, rejected, problem } = await createAll(job, urls, (url) => transferOf(url, place, { ...settings, completionGroup: group?.id }), signal);
   const isFirst = group?.added === 0;
   if (group) group.added += ids.length;
-  if (!problem) await closeGroup(job);
+  if (!problem || group?.added === 0) await closeGroup(job); // an empty group would run its task if the tab were closed
 
   if (ids.length > 0) {
     remember(intoFolder ? place : parent(place));
