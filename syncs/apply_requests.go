@@ -119,6 +119,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	if refusal := m.checkNotCanceling(spec); refusal != nil && !updates {
 		return refusal
 	}
+	m.Extras = m.extrasFor(spec)
 	if change != nil {
 		m.SourceChange = change
 		m.Extras = change.Extras

@@ -218,7 +218,7 @@ func (m *machine) startPlan() {
 	m.plans++
 	m.activity.planning.plan = m.plans
 	m.activity.planning.retryAt = time.Time{}
-	extras := m.Extras
+	extras := m.extrasFor(m.activity.spec)
 	if m.activity.kind == previewActivity && m.Preview.SourceChange != nil {
 		extras = m.Preview.SourceChange.Extras
 	}
@@ -479,7 +479,8 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	idle := m.foundNothing(index)
 	m.Index = index
 	listedAll := run.Planned && run.FolderErrorCount == 0 && run.replacesEarlierResults()
-	if listedAll && m.Extras == plan.ExtrasUnknown && !m.SourceChange.BlocksRuns() {
+	markedAll := listedAll && (m.Spec.Delete != "" || run.Cursor.Findings.Extra == 0) // only --delete marks files
+	if markedAll && m.Extras == plan.ExtrasUnknown && !m.SourceChange.BlocksRuns() {
 		m.Extras = plan.ExtrasMarked
 	}
 	if status == StatusSucceeded && !run.DryRun {

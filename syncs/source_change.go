@@ -27,13 +27,22 @@ func (s *State) changeTo(spec *plan.Spec, users plan.Users) *plan.SourceChange {
 	if sourceMoved || place.OtherUser(s.Users.Source, users.Source) {
 		next.SourceMoved = true
 	}
-	next.Extras = s.Extras
+	next.Extras = s.extrasFor(spec)
 	if destinationMoved || place.OtherUser(s.Users.Destination, users.Destination) {
 		next.DestinationMoved = true
 		next.Extras = plan.ExtrasUnknown
 	}
 	next.Pending = true
 	return &next
+}
+
+// extrasFor returns the state of the extra files if the sync runs with spec. Files that the earlier patterns left out
+// were never marked, so it is unknown again if spec may select them.
+func (s *State) extrasFor(spec *plan.Spec) plan.Extras {
+	if s.Extras == plan.ExtrasMarked && !s.Spec.Filter.HasPatternsCovering(&spec.Filter) {
+		return plan.ExtrasUnknown
+	}
+	return s.Extras
 }
 
 // Handover returns the SourceChange that lets a sync with the given spec replace s and inherit its index. spec must

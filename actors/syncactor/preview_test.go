@@ -130,9 +130,9 @@ func TestSyncPreviewUsesTheIndex(t *testing.T) {
 	inBubble(t, func(f *fixture) {
 		f.settings.Delete = ""
 		f.write(f.from, "f", 2, 10)
-		f.write(f.to, "foreign", 1, 10)
 		f.start()
 		f.runSync(syncs.StatusSucceeded)
+		f.write(f.to, "foreign", 1, 10)
 		if err := os.Remove(filepath.Join(f.from, "f000")); err != nil {
 			f.Fatal(err)
 		}

@@ -141,9 +141,23 @@ func (s *Selection) SkipsFolder(path string) bool {
 	return s.exclude.matches(path)
 }
 
+// HasPatternsCovering reports whether f's patterns are sure to select every path that those of o select.
+func (f *Filter) HasPatternsCovering(o *Filter) bool {
+	isSubset := func(part, whole []string) bool {
+		return !slices.ContainsFunc(part, func(pattern string) bool { return !slices.Contains(whole, pattern) })
+	}
+	includes := len(f.Include) == 0 || (len(o.Include) > 0 && isSubset(o.Include, f.Include))
+	return includes && isSubset(f.Exclude, o.Exclude)
+}
+
+// LimitsAge reports whether the filter has a minimum or maximum age.
+func (f *Filter) LimitsAge() bool { return f.MinAge > 0 || f.MaxAge > 0 }
+
 // NeedsVersion reports whether the size and age limits need a size or modification time that v does not have.
 func (f *Filter) NeedsVersion(v *content.Version) bool {
-	return (v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0)) || ((v.ModTime.IsZero() || v.Precision > time.Second) && (f.MinAge > 0 || f.MaxAge > 0))
+	lacksSize := v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0)
+	lacksTime := (v.ModTime.IsZero() || v.Precision > time.Second) && f.LimitsAge()
+	return lacksSize || lacksTime
 }
 
 // SelectsVersion reports whether v is within the size and age limits. An unknown size or time passes.

@@ -13,7 +13,8 @@ type Extras string
 const (
 	// ExtrasKept keeps all such files, and drops their marks.
 	ExtrasKept Extras = ""
-	// ExtrasUnknown marks all such files. It applies until a run has listed the whole destination.
+	// ExtrasUnknown marks all such files. It applies until a run has listed the whole destination and left no such file
+	// unmarked.
 	ExtrasUnknown Extras = "UNKNOWN"
 	// ExtrasMarked asks about the marked files, and keeps the others.
 	ExtrasMarked Extras = "MARKED"

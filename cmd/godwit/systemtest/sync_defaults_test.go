@@ -18,7 +18,13 @@ func TestDeleteWithoutAnIndex(t *testing.T) {
 		{name: "no limit", before: before, commands: mirror + " --max-delete off", code: 5},
 		{name: "after a dry run", before: before, commands: mirror + " --dry-run;" + mirror, code: 5},
 		{name: "after a partial run", before: before + " list=x", commands: "sync create n a b --delete; sync run n --files-from list; sync run n", code: 5},
+		{name: "after a run without --delete", before: before, commands: "sync a b;" + mirror, code: 5},
+		{name: "after an exclusion", before: before, commands: mirror + " --exclude old;" + mirror, code: 5},
+		{name: "after an inclusion", before: before, commands: mirror + " --include x;" + mirror, code: 5},
 
+		{name: "added before --delete", before: "a/x=1", commands: "sync a b; + b/old=2;" + mirror, after: before},
+		{name: "added beside a filter", before: "a/x=1", commands: mirror + " --exclude y; + b/old=2;" + mirror + " --exclude y", after: before},
+		{name: "added before a new exclusion", before: "a/x=1", commands: mirror + "; + b/old=2;" + mirror + " --exclude y", after: before},
 		{name: "nothing extra", before: "a/x=1 b/x=1", commands: mirror},
 		{name: "no --delete", before: before, commands: "sync a b; sync a b"},
 		{name: "all", before: before, commands: "sync a b --delete=all", after: "a/x=1 b/x=1"},
