@@ -93,10 +93,10 @@ func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.S
 	found := findDisks(s.Stores, &own)
 	own.Template.SourceMount = cmp.Or(own.Template.SourceMount, found.Source.MountPoint)
 	own.Template.DestinationMount = cmp.Or(own.Template.DestinationMount, found.Destination.MountPoint)
+	if err := s.checkSourceDisk(ctx, &own, call.GetRun()); err != nil {
+		return nil, err
+	}
 	if call.GetRun() {
-		if err := s.checkSourceDisk(ctx, &own); err != nil {
-			return nil, err
-		}
 		call.Disks = record.EncodeDisks(found)
 	}
 	sealed, err := record.SealSync(own.WithoutLongList(), syncAt(own.Name).Key(), s.Sealer)

@@ -14,16 +14,22 @@ func TestNewSyncKnowsTheDiskOfAnEarlierOne(t *testing.T) {
 		// left are the files in the mount point after the disk is gone.
 		left   map[string]string
 		source string
+		flags  []string
+		// outer makes the earlier sync copy the folder around the mount point.
+		outer  bool
 		remove bool
 		code   int
 	}{
 		"empty mount point": {code: 4},
 		"stray file":        {left: map[string]string{"log": "x"}, code: 4},
 		"empty subfolder":   {source: "photos", code: 4},
+		"inner disk":        {outer: true, source: "..", code: 4},
 
 		"files moved off the disk": {left: map[string]string{"photos/a": "1"}},
 		"another folder":           {left: map[string]string{"notes/b": "2"}, source: "notes"},
 		"outside the mount point":  {source: "../plain"},
+		"inner disk excluded":      {outer: true, source: "..", flags: []string{"--exclude", "/disk/"}},
+		"inner files moved":        {outer: true, source: "..", left: map[string]string{"photos/a": "1"}},
 		"earlier sync removed":     {remove: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -37,7 +43,11 @@ func TestNewSyncKnowsTheDiskOfAnEarlierOne(t *testing.T) {
 			}
 			writeFiles(t, point, map[string]string{"photos/a": "1"})
 			backups := t.TempDir()
-			w.exits(t, 0, "sync", "create", "monday", point, backups+"/monday")
+			first := point
+			if c.outer {
+				first = filepath.Dir(point)
+			}
+			w.exits(t, 0, "sync", "create", "monday", first, backups+"/monday")
 			w.exits(t, 0, "sync", "run", "monday")
 			if err := syscall.Unmount(point, syscall.MNT_DETACH); err != nil {
 				t.Fatal(err)
@@ -52,9 +62,13 @@ func TestNewSyncKnowsTheDiskOfAnEarlierOne(t *testing.T) {
 				w.exits(t, 0, "sync", "rm", "monday")
 			}
 			for _, day := range []string{"/tuesday", "/wednesday"} {
-				if out := w.exits(t, c.code, "sync", source, backups+day); c.code != 0 {
+				if out := w.exits(t, c.code, append([]string{"sync", source, backups + day}, c.flags...)...); c.code != 0 {
 					wantInOutput(t, out, "source.unmounted")
 				}
+			}
+			if !c.outer {
+				w.exits(t, 0, "sync", "create", "thursday", source, backups+"/thursday")
+				w.exits(t, c.code, "sync", "run", "thursday")
 			}
 		})
 	}
