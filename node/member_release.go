@@ -20,7 +20,7 @@ import (
 
 // newOptions lists the request fields that were added since [record.LastRelease], and that its nodes must not ignore,
 // such as "godwit.v1.Sync.stable_for". They are refused while such a node is a member. Each release empties the list.
-var newOptions []protoreflect.FullName
+var newOptions = []protoreflect.FullName{"godwit.v1.Transfer.stable_for"}
 
 // checkOptions returns an error if a request has an option that some member would ignore.
 func (n *Node) checkOptions(request proto.Message) error {
