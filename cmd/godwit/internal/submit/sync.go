@@ -89,28 +89,15 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	}
 	// Remove any finished sync left by a previous command. Its saved state could hide a missing source, or make a deleted destination
 	// look like an unmounted disk. See sync_attention.txtar.
-	var earlier *pb.Sync
 	r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
-		earlier = m
 		return r.Detached() || m.GetAttention() != nil || m.GetAcknowledgeTime() != nil
 	})
 	if !r.Detached() {
 		defer r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
-			if repeatsSeenWarning(m, earlier) { // keep the sync so that the next command sees the acknowledgment
-				_, _ = s.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // on error, the warning is shown again
-			}
 			return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
 		})
 	}
 	return runSync(ctx, r, s, want, true)
-}
-
-// repeatsSeenWarning reports whether the user already dismissed the same warnings for an earlier sync. The server cannot check
-// this, because that sync has been deleted.
-func repeatsSeenWarning(m, earlier *pb.Sync) bool {
-	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
-	same := slices.Equal(m.GetWarnings(), earlier.GetWarnings())
-	return bothCompleted && same && m.GetAttention() != nil && earlier.GetAcknowledgeTime() != nil
 }
 
 // removeFinishedSync deletes a temporary sync if it has finished and shouldRemove returns true.
