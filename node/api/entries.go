@@ -114,6 +114,7 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 		AnyIndex:      req.GetAnyIndex(),
 		FollowLinks:   req.GetFollowLinks(),
 		FollowOutside: req.GetFollowOutside(),
+		OmitBroken:    true,
 	}
 	backends := s.places(ctx)
 	opts.Skip = backends.Hidden(at.URL())

@@ -22,6 +22,8 @@ type Options struct {
 	Follow, FollowOutside bool
 	// OmitBroken is [backend.ListOptions.OmitBroken].
 	OmitBroken bool
+	// DatesLinks gives the version of a symlink its own modification time, which only age limits need.
+	DatesLinks bool
 	// AnyIndex accepts directory index pages from unrecognized web servers.
 	AnyIndex bool
 	// Growing allows files to be appended to while they are read.
@@ -38,6 +40,7 @@ func SourceOptions(rules *plan.Rules) Options {
 		Follow:        rules.Links.Follows(),
 		FollowOutside: rules.Links == plan.LinksFollowAll,
 		OmitBroken:    rules.DefaultLinks,
+		DatesLinks:    rules.Filter.LimitsAge(),
 		AnyIndex:      rules.AnyIndex,
 		SortFirst:     rules.SortFirst,
 	}

@@ -12,6 +12,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
+	"godwit/storage/filemove"
 	"godwit/syncs/filetree"
 	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
@@ -85,13 +86,7 @@ func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) 
 
 // lookUpPath returns what a listing would show for a path.
 func lookUpPath(ctx context.Context, x *filetree.Tree, name string) plan.File {
-	// Only a listing rejects symlinks that lead outside the folder, but it is slow. So by default, a server is asked for
-	// the named file, as by a download.
-	mustList := x.Follow && !x.OmitBroken
-	if x.Follow && x.Local != nil {
-		mustList = abspath.Resolve(x.Name(name)) != x.RealPath+"/"+name
-	}
-	if mustList {
+	if x.Follow && mayCrossLink(ctx, x, name) { // only a listing rejects symlinks that lead outside the folder
 		for info, err := range x.ListOnly(ctx, []string{name}) {
 			if err != nil {
 				return plan.File{Path: name, Err: backend.AsError(err)}
@@ -110,6 +105,23 @@ func lookUpPath(ctx context.Context, x *filetree.Tree, name string) plan.File {
 	default:
 		return plan.File{Path: name, Version: *v}
 	}
+}
+
+// mayCrossLink reports whether a path may be, or lead through, a symlink. An FTP server cannot resolve the path of a
+// file, so by default it is trusted, as by a download.
+func mayCrossLink(ctx context.Context, x *filetree.Tree, name string) bool {
+	if x.Local != nil {
+		return abspath.Resolve(x.Name(name)) != x.RealPath+"/"+name
+	}
+	if !x.OmitBroken || !x.Scheme.SSH {
+		return !x.OmitBroken
+	}
+	resolved, err := filemove.RealPath(ctx, filemove.File{Backend: x.Backend, At: x.At(name)})
+	if err != nil || resolved == "" {
+		return false // the lookup reports it
+	}
+	root, err := filemove.RealPath(ctx, filemove.File{Backend: x.Backend, At: x.Root})
+	return err != nil || resolved != root+name+"/"
 }
 
 // LookUp returns source and destination sequences for planning. Instead of listing the destination, it looks up each

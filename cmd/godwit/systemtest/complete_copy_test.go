@@ -2,7 +2,13 @@
 
 package systemtest
 
-import "testing"
+import (
+	"maps"
+	"testing"
+
+	"godwit/internal/speedtest"
+	"godwit/storage/backend/sftp/sftptest"
+)
 
 func TestEmptyFoldersByDefault(t *testing.T) {
 	const tree = "a/x=1 a/r/e/"
@@ -55,6 +61,9 @@ func TestLinksByDefault(t *testing.T) {
 		{name: "kept outside link", before: outside, commands: "sync a b; check a b", after: outside + " b/x=1 b/k->../key"},
 		{name: "followed", before: tree, commands: "sync a s3://one/b; check a s3://one/b", after: tree + followed},
 		{name: "followed by put", before: tree, commands: "put a/ s3://one/b/", after: tree + followed},
+		{name: "followed by a wildcard", before: tree, commands: "cp a/l* s3://one/b/", after: tree + " s3://one/b/l=1"},
+		{name: "outside for a wildcard", before: outside, commands: "cp a/* s3://one/b/", code: 7, says: "--links skip", after: outside + uploaded},
+		{name: "young enough", before: tree, commands: "sync a b --max-age 9999d; sync a b --max-age 9999d", after: tree + " b/d/x=1 b/l->d/x b/m->d"},
 		{name: "outside", before: outside, commands: "sync a s3://one/b", code: 7, says: "--links follow-all", after: outside + uploaded},
 		{name: "outside for put", before: outside, commands: "put a/ s3://one/b/", code: 7, says: "--links skip", after: outside + uploaded},
 		{name: "outside for check", before: outside + uploaded, commands: "check a s3://one/b", code: 7, says: "--links skip"},
@@ -93,6 +102,8 @@ func TestLinksByDefault(t *testing.T) {
 
 		{name: "no data", before: harmless, commands: "sync a s3://one/b; check a s3://one/b", after: harmless + uploaded},
 		{name: "no data for put", before: harmless, commands: "put a/ s3://one/b/", after: harmless + uploaded},
+		{name: "no data for a wildcard", before: harmless, commands: "cp a/* s3://one/b/", after: harmless + uploaded},
+		{name: "too young", before: tree + " b/", commands: "sync a b --remove-source --min-age 9999d; check a b --min-age 9999d", code: 4},
 		{name: "no data for a move", before: "a/x=1 a/l->nothing", commands: "mv -r a s3://one/b", after: "a/l->nothing" + uploaded},
 		{name: "skipped", before: outside, commands: "sync a s3://one/b --links skip; check a s3://one/b --links skip", after: outside + uploaded},
 		{name: "skipped by put", before: outside, commands: "put a/ s3://one/b/ --links skip", after: outside + uploaded},
@@ -101,4 +112,24 @@ func TestLinksByDefault(t *testing.T) {
 		{name: "not included", before: outside + " a/here->.", commands: "sync a s3://one/b --include x", after: outside + " a/here->." + uploaded},
 		{name: "all followed", before: outside, commands: "put a/ s3://one/b/ --links follow-all", after: outside + uploaded + " s3://one/b/k=2"},
 	})
+}
+
+func TestNamedLinksOnAServer(t *testing.T) {
+	speedtest.Program(t, "sshd")
+	server, err := sftptest.StartOpenSSH(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	w := newCopyWorld(t)
+	dir := t.TempDir()
+	t.Chdir(dir)
+	w.addState(t, []string{"a/x=1", "a/in->x", "out/y=2", "a/far->../out/y", "a/d->../out"})
+	writeFiles(t, ".", map[string]string{"key": server.Key, "list": "d/y\nfar\nin\nx\n"})
+	source := "sftp://" + server.User + "@" + server.Addr + dir + "/a/"
+	w.godwit(t, 0, "sync", "create", "n", source, "b", "--key", "key", "--host-key", server.HostKey)
+	wantInOutput(t, w.godwit(t, 7, "sync", "run", "n", "--files-from", "list"), "--links follow-all")
+	if got, want := filesIn(t, "b"), map[string]string{"x": "1", "in": "1"}; !maps.Equal(got, want) {
+		t.Errorf("the destination has %q, want %q", got, want)
+	}
 }

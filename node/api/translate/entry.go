@@ -9,6 +9,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
+	"godwit/syncs/plan"
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -53,6 +54,9 @@ func EntryMessage(info backend.Info, failure error) *pb.Entry {
 	}
 	m.ModTime = moment(info.ModTime)
 	m.Link = nonzero(info.Link)
+	if info.Unfollowed {
+		m.Error = ErrorMessage(errcode.Errorf(errcode.PathInvalid, "%s", plan.OutsideLink))
+	}
 	m.Special = nonzero(info.Special)
 	m.Target = nonzero(validText(info.Target))
 	m.Etag = nonzero(chars.EscapeInvalid(info.ETag))

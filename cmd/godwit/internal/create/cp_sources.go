@@ -39,7 +39,8 @@ type sources struct {
 	folders []*pb.Sync
 	// markers holds the wildcard matches that are empty objects standing in for folders. They are not copied.
 	markers []marker
-	// failures holds an error for each wildcard or -r source that could not be listed.
+	// failures holds an error for each wildcard or -r source that could not be listed, and for each matching symlink
+	// that leads outside its folder.
 	failures []error
 }
 
@@ -186,6 +187,7 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 	if err != nil {
 		return err
 	}
+	listing.FollowLinks = !sf.moves
 	files := w.Filter(false).Compile()
 	withFolders := w.Filter(true).Compile()
 	markers := newMarkerFinder()
@@ -200,11 +202,14 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 			if skipped := matchingFolder(&withFolders, name); skipped != "" {
 				sf.wildcards.warnOfFolder(skipped)
 			}
+		case entry.GetLink() && entry.GetError() != nil:
+			outside := &cli.Error{Code: cli.CodeSomeFailed, Message: entryError(entry).Error(), Advice: "Both options require -r."}
+			all.failures = append(all.failures, outside)
 		case entry.GetError() != nil:
 			return entryError(entry)
-		case entry.GetLink():
+		case entry.GetLink() && sf.moves:
 			sf.wildcards.warnOfLink(name)
-		case entry.GetSpecial():
+		case entry.GetSpecial(), entry.GetLink():
 			sf.warn("skipping %s: not a regular file", cli.Printable(name))
 		case len(all.files) >= maxMatches:
 			return cli.Usagef("more than %d files match; use -r", maxMatches)

@@ -91,9 +91,9 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 	scheme := place.SchemeOf(listing.GetPlace().GetUrl())
 	selection := w.Filter(m.recursive).Compile()
 	matched := false
-	// On a file server, a non-recursive listing is read to its end, so that every matching symbolic
-	// link gets a warning.
-	toEnd := !listing.GetRecursive() && scheme.ReadsUnchecked()
+	// On a file server, a non-recursive listing is read to its end, so that every symlink that stays gets a warning.
+	leavesLinks := m.links == "" && (m.kind == rmCmd || (m.moves && !m.recursive))
+	toEnd := leavesLinks && !listing.GetRecursive() && scheme.ReadsUnchecked()
 	for entry, err := range m.candidates(ctx, s, listing) {
 		name := client.EntryPath(entry)
 		named := name == w.Name || strings.HasPrefix(name, literal+"/")
@@ -103,8 +103,12 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 		switch {
 		case entry.GetDir() || !selection.SelectsPath(name):
 		case entry.GetLink() && m.links == "skip":
-		case entry.GetLink() && (m.kind == rmCmd || !m.recursive) && m.links == "":
+		case entry.GetLink() && leavesLinks:
 			m.warnOfLink(name)
+		case entry.GetLink() && !m.recursive && !listing.GetFollowLinks(): // it matches only if it leads to a file
+			listing.FollowLinks = true
+			return m.hasMatch(ctx, s, listing, w)
+		case entry.GetLink() && listing.GetFollowLinks() && entry.GetError() == nil: // broken, or a loop
 		default:
 			matched = true
 		}
