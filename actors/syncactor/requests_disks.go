@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/storage/disk"
 	"godwit/syncs"
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
@@ -64,7 +63,7 @@ func (s *Requests) checkInnerDisks(ctx context.Context, spec *plan.Spec, source 
 	selection := spec.Selection()
 	for _, point := range earlier.Last().Mounts {
 		folder, inside := strings.CutPrefix(point+"/", source+"/")
-		if !inside || folder == "" || selection.SkipsFolder(folder) || !isUnmounted(point) {
+		if !inside || folder == "" || selection.SkipsFolder(folder) || !syncio.IsUnmounted(point) {
 			continue
 		}
 		sample := sampleIndex(ctx, s.pagesOf(earlier), earlier.Index, folder)
@@ -88,16 +87,11 @@ func localSource(spec *plan.Spec) string {
 // missingMount returns one of the mount points that contains folder and has no disk mounted, or "".
 func missingMount(points []string, folder string) string {
 	for _, point := range points {
-		if strings.HasPrefix(folder+"/", point+"/") && isUnmounted(point) {
+		if strings.HasPrefix(folder+"/", point+"/") && syncio.IsUnmounted(point) {
 			return point
 		}
 	}
 	return ""
-}
-
-func isUnmounted(point string) bool {
-	_, mounted, err := disk.MountAt(point)
-	return err == nil && !mounted
 }
 
 func isEmptyFolder(path string) bool {

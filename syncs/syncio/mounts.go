@@ -98,6 +98,9 @@ func checkPoint(point string, code errcode.Code) *errcode.Error {
 	return backend.Disk{Disk: request.Disk{MountPoint: point}, Code: code}.Check()
 }
 
+// IsUnmounted reports whether no disk is mounted at point.
+func IsUnmounted(point string) bool { return checkPoint(point, errcode.SourceUnmounted) != nil }
+
 // holdsRoot reports whether a mount point contains one of the node's configured file roots. Such a mount point need not
 // be checked here, because the backend detects the loss of a file root itself.
 func (x *side) holdsRoot(point string) bool {

@@ -62,7 +62,8 @@ func TestNewSyncKnowsTheDiskOfAnEarlierOne(t *testing.T) {
 				w.exits(t, 0, "sync", "rm", "monday")
 			}
 			for _, day := range []string{"/tuesday", "/wednesday"} {
-				if out := w.exits(t, c.code, append([]string{"sync", source, backups + day}, c.flags...)...); c.code != 0 {
+				out := w.exits(t, c.code, append([]string{"sync", source, backups + day}, c.flags...)...)
+				if c.code != 0 {
 					wantInOutput(t, out, "source.unmounted")
 				}
 			}
