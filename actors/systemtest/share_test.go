@@ -124,7 +124,8 @@ func TestShareWithoutLeader(t *testing.T) {
 // fetching the content once more.
 func TestShareChecksums(t *testing.T) {
 	t.Parallel()
-	for _, wrong := range []string{"s0", "s2"} {
+	// The others copy from s0, so its failure costs them a download too.
+	for wrong, downloads := range map[string]int64{"s0": 3, "s2": 2} {
 		t.Run(wrong, func(t *testing.T) {
 			InBubble(t, 32, func(b *Bubble) {
 				b.Source.Script = limitedRate
@@ -145,7 +146,7 @@ func TestShareChecksums(t *testing.T) {
 				if view := b.Want(sys, wrong, transfer.PhaseFailed); view.State.Err.Code != errcode.Mismatch {
 					b.Error(view.State.Err)
 				}
-				b.served(3, 4)
+				b.served(downloads, 4)
 			})
 		})
 	}

@@ -115,7 +115,7 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 	return strings.Split(strings.TrimSpace(log.String()), "\n")
 }
 
-// TestLogTellsWhatBecameOfATransfer checks the two log lines of each transfer.
+// TestLogTellsWhatBecameOfATransfer checks the log lines of each transfer.
 func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		spec request.Spec
@@ -127,21 +127,25 @@ func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
 		},
 		"failed": {
 			request.Spec{ID: "bad", Source: place.EndAt("https://origin.example/f"), SHA256: strings.Repeat("0", 64)},
-			[]string{`level=INFO msg="transfer started" transfer=bad host=`, `level=WARN msg="transfer failed" transfer=bad host=origin.example bytes=131072 seconds=`},
+			[]string{
+				`level=INFO msg="transfer started" transfer=bad host=`,
+				`level=INFO msg="transfer will be retried" transfer=bad host=`,
+				`level=WARN msg="transfer failed" transfer=bad host=origin.example bytes=131072 seconds=`,
+			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				log := run(t, actorstest.NewSource(t, 2*partSize), &meter{}, tc.spec)
 				told := slices.DeleteFunc(slices.Clone(log), func(line string) bool { return !strings.Contains(line, " host=") })
-				if len(told) != len(tc.want) || !strings.Contains(told[0], tc.want[0]) || !strings.Contains(told[1], tc.want[1]) {
-					t.Errorf("the log is %q, want two lines with a host that contain %q", log, tc.want)
+				if !slices.EqualFunc(told, tc.want, strings.Contains) {
+					t.Fatalf("the log is %q, want lines with a host that contain %q", log, tc.want)
 				}
 				if strings.Contains(strings.Join(log, " "), "SECRET") {
 					t.Errorf("a secret is logged: %q", log)
 				}
-				if name == "failed" && !strings.Contains(told[1], "code=checksum.mismatch") {
-					t.Errorf("no reason in %q", told[1])
+				if name == "failed" && !strings.Contains(told[2], "code=checksum.mismatch") {
+					t.Errorf("no reason in %q", told[2])
 				}
 			})
 		})

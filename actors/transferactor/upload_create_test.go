@@ -159,6 +159,7 @@ func TestSpool(t *testing.T) {
 			b.Create(sys, systemtest.UploadSpec("a", func(s *request.Spec) {
 				s.Source.Place = place.Of(url)
 				s.Outgoing.Spooled = true
+				s.Size = n // without it, empty input does not replace a file
 			}), true)
 			b.Create(sys, systemtest.UploadSpec("b", putAs("b")), true)
 			if view := b.Await(sys, "a"); view.State.Phase != transfer.PhaseCompleted || !bytes.Equal(far.Arrived(systemtest.FarURL)[0], content) {
