@@ -200,7 +200,7 @@ func TestOutputOmitsWhatWouldMislead(t *testing.T) {
 		says, omits string
 	}{
 		{"cp -r a/ other/ b", 0, "1 new", "extra"},
-		{"sync a b --delete", 0, "kept 1 file ", "them"},
+		{"sync a b --delete", 5, "1 file found", "1 files"},
 		{"sync a b --delete=all --max-delete 0", 5, "1 file would", "1 files would"},
 	} {
 		out := w.godwit(t, c.code, strings.Fields(c.command)...)
