@@ -99,7 +99,10 @@ func TestSyncAboveTheRootOfANamespaceLeavesItAlone(t *testing.T) {
 	if err := errors.Join(os.Mkdir(filepath.Join(source, "of-ml"), 0o700), os.WriteFile(filepath.Join(source, "a"), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	p.synced(&pb.Sync{Name: "in", Template: nodetest.Between("", "file://"+source, "file://"+p.root), Delete: pb.Sync_ALL, MaxDelete: "off"})
+	p.synced(&pb.Sync{
+		Name: "in", Template: nodetest.Between("", "file://"+source, "file://"+p.root), Delete: pb.Sync_ALL, MaxDelete: "off",
+		EmptyDirs: new(false), // the copy of the empty folder would be denied, and a failure holds back deletions
+	})
 	if _, err := os.Stat(p.file("extra")); err == nil {
 		t.Error("the sync has deleted nothing")
 	}

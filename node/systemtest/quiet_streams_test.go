@@ -125,7 +125,7 @@ func TestQuietListingsStayOpen(t *testing.T) {
 			Source:      &pb.Endpoint{Url: folder},
 			Destination: &pb.Endpoint{Url: "file://" + b.root + "/empty/"},
 		})
-		if len(compared) < 2 || compared[len(compared)-1].GetCounts().GetMissing() != 1 {
+		if len(compared) < 2 || compared[len(compared)-1].GetCounts().GetMissing() != 2 {
 			t.Errorf("a slow comparison sent %v, want a filler, and the counts in the last message", compared)
 		}
 	})

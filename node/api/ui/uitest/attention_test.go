@@ -7,15 +7,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"strings"
 	"sync/atomic"
 	"testing"
 
 	pb "godwit/protos/godwit/v1"
 )
 
-// A transfer and a sync that have completed with a doubt need attention until they are acknowledged.
+// A transfer and a sync that completed with a warning need attention until they are acknowledged.
 func TestWarningsNeedAttention(t *testing.T) {
 	t.Parallel()
 	var requests atomic.Int32
@@ -31,21 +29,26 @@ func TestWarningsNeedAttention(t *testing.T) {
 	report.Network = &pb.Network{InsecureTls: true}
 	_, err := s.Create(t.Context(), report, true)
 	check(t, err)
-	s.write(t, "from/file")
-	check(t, os.Symlink("file", strings.TrimPrefix(s.place("from/link").GetUrl(), "file://")))
-	links := &pb.Sync{Name: "links", Template: &pb.Transfer{Source: s.place("from/"), Destination: s.place("to/")}}
-	_, err = s.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: links, Run: true})
+	s.write(t, "from/file", "from/file.tmp")
+	filtered := &pb.Sync{
+		Name:     "filtered",
+		Template: &pb.Transfer{Source: s.place("from/"), Destination: s.place("to/")},
+		Filter:   &pb.SyncFilter{Exclude: []string{"*.tmp"}},
+	}
+	_, err = s.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: filtered})
+	check(t, err)
+	_, err = s.RunSyncFiles(t.Context(), "filtered", []string{"file", "file.tmp"}, false)
 	check(t, err)
 
 	p := visit(t, s, "")
-	p.sectionLists("Needs attention", "report.csv", "links")
+	p.sectionLists("Needs attention", "report.csv", "filtered")
 	p.rowShows("report.csv", "file may be incomplete")
-	p.rowShows("links", "skipped")
+	p.rowShows("filtered", "filter excludes")
 	p.goTo("#/activity?section=attention")
-	p.sectionLists("Needs attention", "report.csv", "links")
+	p.sectionLists("Needs attention", "report.csv", "filtered")
 	p.press("Acknowledge report.csv")
-	p.sectionLists("Needs attention", "links")
-	p.press("Acknowledge links")
+	p.sectionLists("Needs attention", "filtered")
+	p.press("Acknowledge filtered")
 	p.sectionLists("Needs attention")
 }
 

@@ -6,8 +6,10 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 
@@ -89,6 +91,8 @@ func TestMoveFromSFTPToS3AndBack(t *testing.T) {
 	partner := &server{files: t.TempDir()}
 	const file = oddName + "/" + oddName
 	partner.write(t, "out/"+file)
+	yesterday := time.Now().Add(-24 * time.Hour) // a move waits for a fresh file
+	check(t, os.Chtimes(filepath.Join(partner.files, "out", file), yesterday, yesterday))
 	sftp := sftptest.New(t, partner.files, nil)
 	bucket := s3test.NewFake(t)
 	p := visit(t, newServer(t, "n1"), "#/remotes")
