@@ -522,14 +522,16 @@ class Cases:
             self.assertEqual((self.folder / "out" / name).read_text(), name)
 
     def test_warning_is_logged_until_it_is_acknowledged(self):
-        self.fill("a")
-        (self.folder / "in" / "link").symlink_to("a")
+        self.fill("a", "b")
+        self.sync("mirror", delete="OWN")
+        (self.folder / "in" / "b").unlink()
+        (self.folder / "mirror" / "b").write_text("an edit that the sync keeps")
         with self.assertLogs("godwit", "WARNING") as logged:
-            sync = self.sync("links")
+            sync = self.sync("mirror", delete="OWN")
         self.assertIn(sync["attention"]["code"], logged.output[0])
-        self.client.acknowledge_sync("links")
+        self.client.acknowledge_sync("mirror")
         with self.assertNoLogs("godwit", "WARNING"):
-            self.assertIsNone(self.sync("links").get("attention"))
+            self.assertIsNone(self.sync("mirror", delete="OWN").get("attention"))
 
     def test_failure_needs_attention_until_it_is_acknowledged(self):
         id = self.client.download(self.web.url + "/missing", self.url + "/missing")["id"]
