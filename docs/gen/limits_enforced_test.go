@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/manifest"
 	"godwit/internal/subprocess"
 	"godwit/node/config"
 	"godwit/node/nodetest"
@@ -125,6 +126,16 @@ var enforced = map[string]check{
 	"wildcard matches in `cp` or `mv` without `-r`":            testedBy("cmd/godwit/systemtest.TestWildcardMatchesAreLimited_Long"),
 	"files in a `cp`, `mv` or `put` with several sources":      testedBy("cmd/godwit/internal/create.TestTargetsAreLimited"),
 	"paths per sync": testedBy("syncs/plan.TestPathsPerSyncAreLimited"),
+	"pages per list": atMost(errcode.ListFailed, func(_ *bench, n int) error {
+		return errorOf(manifest.ReadPages(unusedURL, 1<<20, func(url string) (manifest.Page, error) {
+			page := manifest.Page{Text: []byte("[]"), URL: url}
+			n--
+			if n > 0 {
+				page.NextLink = fmt.Sprint("?", n)
+			}
+			return page, nil
+		}))
+	}),
 	"listed paths and checksums per command": atMost(errcode.TooLarge, func(b *bench, n int) error {
 		return b.filter(&pb.SyncFilter{Files: texts(n, 8*n)})
 	}),
