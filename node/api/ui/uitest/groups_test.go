@@ -91,7 +91,7 @@ func TestRetryOfAGroupAsksBeforeItOverwrites(t *testing.T) {
 		t.Errorf("before the answer, the page has made the calls %q", calls)
 	}
 	p.press("Retry")
-	p.shows(".outcome", "Retry "+id+": done")
+	p.shows(".outcome", "Retry "+id+": started")
 }
 
 // enabledGroup creates and enables a group with a download of each path, whose ID is that of the group followed by the path.
