@@ -523,15 +523,15 @@ class Cases:
 
     def test_warning_is_logged_until_it_is_acknowledged(self):
         self.fill("a", "b")
-        self.sync("mirror", delete="OWN")
+        self.sync("edited", delete="OWN")
         (self.folder / "in" / "b").unlink()
-        (self.folder / "mirror" / "b").write_text("an edit that the sync keeps")
+        (self.folder / "edited" / "b").write_text("an edit that the sync keeps")
         with self.assertLogs("godwit", "WARNING") as logged:
-            sync = self.sync("mirror", delete="OWN")
+            sync = self.sync("edited", delete="OWN")
         self.assertIn(sync["attention"]["code"], logged.output[0])
-        self.client.acknowledge_sync("mirror")
+        self.client.acknowledge_sync("edited")
         with self.assertNoLogs("godwit", "WARNING"):
-            self.assertIsNone(self.sync("mirror", delete="OWN").get("attention"))
+            self.assertIsNone(self.sync("edited", delete="OWN").get("attention"))
 
     def test_failure_needs_attention_until_it_is_acknowledged(self):
         id = self.client.download(self.web.url + "/missing", self.url + "/missing")["id"]
