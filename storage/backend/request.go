@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"sync"
 	"time"
 
 	"godwit/internal/network"
@@ -49,6 +50,9 @@ type Request struct {
 	// Retain indicates that more ranges may be requested until the context is done. The file must then stay open,
 	// because some servers remove a file when it is closed.
 	Retain bool
+	// Shortcuts, if not nil, is shared by the requests of one download. A backend may record in it where a URL
+	// redirected to, so that later ranges skip the redirects.
+	Shortcuts *sync.Map
 	// BeforeOpen, if not nil, is called with the file's Info just before the file is opened on a server that may delete
 	// files on read: any FTP server, or an SFTP server that is not known to keep its files. If BeforeOpen returns an
 	// error, Open returns it without opening the file.

@@ -98,6 +98,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 	get.Length = req.Length
 	get.Whole = req.Whole
 	get.Unprotected = req.Unprotected
+	get.Shortcuts = req.Shortcuts
 	describes := req.DescribesOnly()
 	if describes { // CDNs may reject HEAD
 		get.Offset = 0

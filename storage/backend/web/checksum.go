@@ -26,11 +26,11 @@ func (h *hop) checksum(header http.Header, r *backend.Response) content.Checksum
 	sums := digests{}
 	// In the response to an upload or to a request for a checksum file, these headers may describe the artifact.
 	if isRead := h.method == http.MethodGet || h.method == http.MethodHead; isRead && !isChecksumFile(h.requested.Path) {
-		for _, redirect := range h.redirectHeaders {
-			if sum := content.RepositoryChecksum(HubTag(redirect, redirect.Get("X-Linked-Etag")), r.Size); sum.Digits != "" {
+		for _, redirect := range h.earlier {
+			if sum := content.RepositoryChecksum(HubTag(redirect.header, redirect.header.Get("X-Linked-Etag")), r.Size); sum.Digits != "" {
 				return sum
 			}
-			sums.addOfArtifact(redirect, r.Size)
+			sums.addOfArtifact(redirect.header, r.Size)
 		}
 		sums.addOfArtifact(header, r.Size)
 	}

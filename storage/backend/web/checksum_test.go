@@ -57,7 +57,11 @@ func TestChecksumsThatServersSend(t *testing.T) {
 }
 
 func hopTo(method, path string, redirects ...http.Header) *hop {
-	return &hop{method: method, requested: &url.URL{Path: path}, redirectHeaders: redirects}
+	h := &hop{method: method, requested: &url.URL{Path: path}}
+	for _, header := range redirects {
+		h.earlier = append(h.earlier, redirect{header: header})
+	}
+	return h
 }
 
 func TestChecksumsOfArtifactStores(t *testing.T) {

@@ -80,6 +80,9 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	}
 	first.observe = observe
 	first.cookies = c.Cookies.ForChain()
+	if r := c.openShortcut(ctx, req, first); r != nil {
+		return c.decode(ctx, req, first, r)
+	}
 	r, e := c.followOnce(ctx, &req, first)
 	if e != nil && refusesOpenRange(&req, e) {
 		if r := c.openBounded(ctx, req, first); r != nil {
@@ -158,6 +161,9 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 		}
 		if !network.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
 			r, e := c.accept(req, &h, x, resourceOf(h.requested, h.url))
+			if e == nil {
+				recordShortcut(req, h, r)
+			}
 			if e != nil && errcode.IsMissing(e) && x.Resent() && h.method == http.MethodGet {
 				// The request was resent after a lost connection. If the server delivers each file only once, the first
 				// attempt may have consumed it, so report the lost connection rather than a missing file.
@@ -170,7 +176,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			return nil, network.OpenError(errcode.Errorf(errcode.RedirectMany,
 				"stopped after %d redirects", max(c.config.MaxRedirects, 0)), h.url)
 		}
-		h.redirectHeaders = append(slices.Clip(h.redirectHeaders), x.Response.Header)
+		h.earlier = append(slices.Clip(h.earlier), redirect{from: h.url, status: status, header: x.Response.Header})
 		next, e := h.next(status, x.Response.Header["Location"])
 		if e != nil {
 			e.Status = status

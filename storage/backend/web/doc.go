@@ -9,7 +9,7 @@
 // # Redirects
 //
 // Package net/http would forward credentials to subdomains, other ports and other schemes, so
-// redirect.go follows redirects itself. Each Open starts again from Request.URL, because redirect
-// targets are often signed URLs that expire during the transfer. This costs one round trip per part,
-// which is negligible with 16 MiB parts.
+// redirect.go follows redirects itself. A download starts and resumes from Request.URL, and
+// requests its later ranges where that led (shortcut.go). Redirect targets are often signed URLs that
+// expire during the transfer, so after any failure the range starts again from Request.URL.
 package web

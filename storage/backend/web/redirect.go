@@ -43,10 +43,17 @@ type hop struct {
 	temporary bool
 	// cookies is the redirect chain's cookie jar.
 	cookies *cookies.Jar
-	// redirectHeaders holds the headers of the redirects so far, which may have the checksum of the requested file.
-	redirectHeaders []http.Header
+	// earlier holds the redirects so far, whose headers may have the checksum of the requested file.
+	earlier []redirect
 	// observe, if not nil, is called for each response.
 	observe func(from *url.URL, status int, header http.Header)
+}
+
+// redirect is a response that led to another hop.
+type redirect struct {
+	from   *url.URL
+	status int
+	header http.Header
 }
 
 func (h hop) origin() string { return h.url.Scheme + "://" + h.url.Host }

@@ -192,8 +192,7 @@ func TestSchemeIsPartOfTheOrigin(t *testing.T) {
 	}
 }
 
-// Every request starts again from the original URL: the target of a redirect
-// may expire.
+// A request without shortcuts starts again from the original URL: the target of a redirect may expire.
 func TestExpiredTargetIsReplaced(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: testSize})
 	o.Redirect("/f", 302, "/signed?sig=1")

@@ -21,6 +21,8 @@ type Run struct {
 	Outflow outflow.Meter
 	// Job identifies the transfer to the host limiters that its requests go through.
 	Job hostgate.Job
+	// shortcuts is passed to each request; see [backend.Request.Shortcuts].
+	shortcuts sync.Map
 
 	mu      sync.Mutex // guards the fields up to the next blank line
 	stopped bool

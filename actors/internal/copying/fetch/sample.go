@@ -17,6 +17,7 @@ func (r *Run) Open(ctx context.Context, source backend.Opener, req backend.Reque
 	defer r.AwaitSource(-1)
 	asked := time.Now()
 	req.Retain = true
+	req.Shortcuts = &r.shortcuts
 	resp, err := source.Open(ctx, req)
 	if err == nil {
 		r.latency.Store(int64(time.Since(asked)))
