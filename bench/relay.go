@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -37,9 +38,10 @@ type relay struct {
 	accepted atomic.Int64
 }
 
-// startRelay starts a relay to target on a loopback address.
+// startRelay starts a relay to target, which must be a loopback address. It listens on another port of that address.
 func startRelay(ctx context.Context, target string, rtt time.Duration) (*relay, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	host, _, _ := net.SplitHostPort(target)
+	l, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(host, "127.0.0.1"), "0"))
 	if err != nil {
 		return nil, fmt.Errorf("start the relay: %w", err)
 	}

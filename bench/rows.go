@@ -27,7 +27,7 @@ type row struct {
 
 // rows returns the speed scenario's benchmarks in report order.
 func rows() []row {
-	return slices.Concat(fileRows(), pipeRows(), batchRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows(), databaseRows())
+	return slices.Concat(fileRows(), pipeRows(), batchRows(), unevenRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows(), databaseRows())
 }
 
 func rowNames() []string {

@@ -23,6 +23,10 @@ type site struct {
 	// plainURL is the HTTP URL of an S3 site. accessLog is the path of the server's access log, if any, which has one
 	// line per request.
 	plainURL, accessLog string
+	// mirrors holds the URLs of other servers with the same files.
+	mirrors []string
+	// rewind, if not nil, is called before each run, so that every tool meets the same faults.
+	rewind func()
 	// verify, if not nil, replaces the default check that folder is a copy of the source.
 	verify func(ctx context.Context, source tree) error
 	// await, if not nil, blocks until the result is complete. The measurement stops when it returns nil.

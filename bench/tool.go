@@ -32,6 +32,9 @@ func (work workload) dest() string { return filepath.Join(work.to.folder, fileNa
 
 // reset empties the destination and the state.
 func (work workload) reset() error {
+	if work.from.rewind != nil {
+		work.from.rewind()
+	}
 	if err := errors.Join(work.to.clear(), makeEmpty(work.state)); err != nil {
 		return fmt.Errorf("make a place for a run: %w", err)
 	}

@@ -38,11 +38,38 @@ func checksumTools(flags ...string) []tool {
 		return append(godwitGet.command(p, work), flags...)
 	}}
 	checked := tool{plain.name + " --checksum sha256", plain.needs, func(p programs, work workload) []string {
-		sum := sha256.New()
-		_, _ = io.Copy(sum, generated(1, work.source.bytes)) // never fails
-		return append(plain.command(p, work), "--checksum", fmt.Sprintf("sha256:%x", sum.Sum(nil)))
+		return append(plain.command(p, work), "--checksum", "sha256:"+work.sha256())
 	}}
 	return []tool{checked, plain}
+}
+
+// sha256 returns the checksum of the content of [oneFile].
+func (work workload) sha256() string {
+	sum := sha256.New()
+	_, _ = io.Copy(sum, generated(1, work.source.bytes)) // never fails
+	return fmt.Sprintf("%x", sum.Sum(nil))
+}
+
+// mirrorTools returns the tools that download the content of [oneFile] from several mirrors, and verify it.
+func mirrorTools() []tool {
+	tools := []tool{{"godwit get --mirror", godwitGet.needs, func(p programs, work workload) []string {
+		argv := append(godwitGet.command(p, work), "--checksum", "sha256:"+work.sha256())
+		for _, mirror := range work.from.mirrors {
+			argv = append(argv, "--mirror", mirror+fileName)
+		}
+		return argv
+	}}}
+	for _, connections := range []int{4, 16} {
+		plain := aria2(connections)
+		tools = append(tools, tool{plain.name, plain.needs, func(p programs, work workload) []string {
+			argv := append(plain.command(p, work), "--checksum=sha-256="+work.sha256())
+			for _, mirror := range work.from.mirrors {
+				argv = append(argv, mirror+fileName)
+			}
+			return argv
+		}})
+	}
+	return tools
 }
 
 // aria2 returns aria2 with the given number of connections, for files of any size.
