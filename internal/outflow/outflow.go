@@ -29,6 +29,13 @@ func WithMeter(ctx context.Context, m *Meter) context.Context {
 	return context.WithValue(ctx, meterKey{}, m)
 }
 
+type observerKey struct{}
+
+// WithObserver returns a copy of ctx that makes [Begin] call observe with its context and the new flow.
+func WithObserver(ctx context.Context, observe func(context.Context, *Flow)) context.Context {
+	return context.WithValue(ctx, observerKey{}, observe)
+}
+
 // Reset discards all flows and sets the count to n bytes.
 func (m *Meter) Reset(n int64) {
 	m.mu.Lock()
@@ -43,10 +50,7 @@ func (m *Meter) Sent() int64 {
 	defer m.mu.Unlock()
 	sum := m.arrived
 	for f := range m.open {
-		if total, ok := bytesSent(f.socket); ok {
-			f.sent = total - f.start
-		}
-		sum += min(f.sent, f.size) // a socket also counts headers and TLS records
+		sum += f.update()
 	}
 	return sum
 }
@@ -69,6 +73,9 @@ func Begin(ctx context.Context, size int64) *Flow {
 		return nil
 	}
 	f := &Flow{meter: m, size: size}
+	if observe, ok := ctx.Value(observerKey{}).(func(context.Context, *Flow)); ok {
+		observe(ctx, f)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.open == nil {
@@ -102,6 +109,25 @@ func (f *Flow) Add(n int64) {
 	f.meter.mu.Lock()
 	defer f.meter.mu.Unlock()
 	f.sent += n
+}
+
+// Progress returns how many of the flow's size bytes were sent, and whether it is still in progress.
+func (f *Flow) Progress() (sent, size int64, open bool) {
+	if f == nil {
+		return 0, 0, false
+	}
+	f.meter.mu.Lock()
+	defer f.meter.mu.Unlock()
+	_, open = f.meter.open[f]
+	return f.update(), f.size, open
+}
+
+// update returns the number of bytes sent. It requires the meter's lock.
+func (f *Flow) update() int64 {
+	if total, ok := bytesSent(f.socket); ok {
+		f.sent = total - f.start
+	}
+	return min(f.sent, f.size) // a socket also counts headers and TLS records
 }
 
 // End finishes the flow. Its bytes remain in the total only if arrived is true.

@@ -47,6 +47,8 @@ type Place struct {
 	// FAT indicates that the file system is case-insensitive and has no ctime, so a rewrite that preserves the size and
 	// modification time cannot be detected.
 	FAT bool
+	// AppendsRepeats indicates that the server stores a part twice if it is sent twice, as an emulator does.
+	AppendsRepeats bool
 }
 
 // Files reads and writes files in a test folder. Names are relative, slash-separated and unescaped.

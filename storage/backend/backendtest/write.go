@@ -7,8 +7,10 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"net/http/httptrace"
 	"path"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,6 +55,9 @@ func (p Place) testPartWriter(t *testing.T) {
 		must(t, err)
 		_, err = w.ReadFrom(bytes.NewReader(want[offset:]))
 		must(t, err)
+		if i == 0 && p.Root.Scheme().HasBuckets() && !p.AppendsRepeats {
+			abandonCommit(ctx, t, w)
+		}
 		parts[i], err = w.Commit(ctx)
 		must(t, err)
 	}
@@ -68,6 +73,24 @@ func (p Place) testPartWriter(t *testing.T) {
 	}
 	if p.Root.Scheme().HasBuckets() && meter.Sent() < size {
 		t.Errorf("progress counts %d of %d bytes", meter.Sent(), size)
+	}
+}
+
+// abandonCommit cancels a commit once its request is sent, as a transfer does with a slow part. The server may then
+// store that request before or after the next one.
+func abandonCommit(ctx context.Context, t *testing.T, sink backend.PartSink) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var observed atomic.Bool
+	ctx = outflow.WithObserver(ctx, func(context.Context, *outflow.Flow) { observed.Store(true) })
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) {
+		if observed.Load() {
+			cancel()
+		}
+	}})
+	_, _ = sink.Commit(ctx) // the response may arrive first
+	if !observed.Load() {
+		t.Error("the part's request cannot be observed")
 	}
 }
 

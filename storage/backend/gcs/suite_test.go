@@ -25,7 +25,7 @@ func TestSuite(t *testing.T) {
 	fake.PageSize = 7
 	relay := backendtest.NewRelay(t, strings.TrimPrefix(fake.URL, "http://"))
 	settings := account.Settings{Endpoint: "http://" + relay.Addr, Anonymous: true}
-	runSuite(t, settings, plainFiles{http.DefaultClient, fake.URL, "bucket/root/"}, relay)
+	runSuite(t, settings, plainFiles{http.DefaultClient, fake.URL, "bucket/root/"}, backendtest.Place{Relay: relay})
 }
 
 // TestOtherServers_Long uses fake-gcs-server, which has the XML API only at its public host.
@@ -42,7 +42,7 @@ func TestOtherServers_Long(t *testing.T) {
 			})
 			relay := backendtest.NewRelay(t, addr)
 			settings := account.Settings{Endpoint: "http://" + relay.Addr, Anonymous: true}
-			runSuite(t, settings, plainFiles{http.DefaultClient, "http://" + addr, "bucket/root/"}, relay)
+			runSuite(t, settings, plainFiles{http.DefaultClient, "http://" + addr, "bucket/root/"}, backendtest.Place{Relay: relay, AppendsRepeats: true})
 
 			// This server appends a repeated part, and ignores the checksum of an upload.
 			up, _ := beginWithParts(t, open(t, settings), "bucket/twice", large)
@@ -56,14 +56,12 @@ func TestOtherServers_Long(t *testing.T) {
 	}
 }
 
-func runSuite(t *testing.T, s account.Settings, files plainFiles, relay *backendtest.Relay) {
-	backendtest.Run(t, backendtest.Place{
-		Backend: open(t, s),
-		Driver:  Provider.DriverWith(s, backend.NewBufferPool(8<<20)),
-		Root:    at(files.root),
-		Files:   files,
-		Relay:   relay,
-	})
+func runSuite(t *testing.T, s account.Settings, files plainFiles, p backendtest.Place) {
+	p.Backend = open(t, s)
+	p.Driver = Provider.DriverWith(s, backend.NewBufferPool(8<<20))
+	p.Root = at(files.root)
+	p.Files = files
+	backendtest.Run(t, p)
 	t.Run("Metadata", func(t *testing.T) { checkMetadata(t, open(t, s), files.root) })
 }
 

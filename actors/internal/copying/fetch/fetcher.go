@@ -100,6 +100,8 @@ type fetcher struct {
 	share int
 	// commits is the number of parts being stored in the background.
 	commits int
+	// uploads decides which of them are sent again.
+	uploads uploadPace
 	// ended is set when no more parts should be started, because of an error or because all parts are fetched.
 	ended bool
 	// held lists the workers that have finished their assigned parts but whose open response also covers the parts that

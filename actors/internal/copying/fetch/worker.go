@@ -359,6 +359,7 @@ func (w *worker) commit(pw backend.PartSink, offset int64) {
 		w.messages <- w.store(pw, done, size)
 		return
 	}
+	pw = resendingSink{PartSink: pw, fetcher: w.fetcher}
 	pw = retryingSink{PartSink: pw, cfg: &w.Config}
 	done.background = true
 	w.messages <- committing{}
