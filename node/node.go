@@ -407,6 +407,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	n.engine.System = system
 	n.engine.syncs = *system.Syncs()
 	n.metrics.WatchHosts(system.HostsHere)
+	n.metrics.WatchRepeats(n.gates.Repeats())
 	n.metrics.WatchAttention(system.TroubledHere)
 	if !n.role.ofCommand() {
 		debug.FreeOSMemory() // half of the heap is garbage after loading, and an idle node would not collect it for minutes

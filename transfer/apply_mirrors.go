@@ -16,8 +16,38 @@ func (m *machine) sourceCount() int { return 1 + len(m.Spec.Mirrors) }
 func isDrop(f Fallback) bool { return f.Kind == FallbackDropped }
 
 // dropped reports whether a source has sent the wrong content.
-func (m *machine) dropped(source int) bool {
-	return slices.ContainsFunc(m.Fallbacks, func(f Fallback) bool { return isDrop(f) && f.Source == source })
+func (s *State) dropped(source int) bool {
+	return slices.ContainsFunc(s.Fallbacks, func(f Fallback) bool { return isDrop(f) && f.Source == source })
+}
+
+// CombinedSources returns the URLs from which the parts are fetched at the same time, beginning with the current source,
+// or nil if only that source is used.
+func (s *State) CombinedSources() []string {
+	if urls := s.combinableSources(); s.Gen.Mixed && len(urls) > 1 {
+		return urls
+	}
+	return nil
+}
+
+// combinableSources returns the current source and the later ones that can share the current generation with it. That
+// needs a declared checksum, and no reader who gets bytes before it is verified. After a mismatch, which counts as a
+// change, the sources are tried one at a time, because only that shows which of them is wrong.
+func (s *State) combinableSources() []string {
+	spec := &s.Spec
+	isVerified := spec.HasChecksum() && s.Changes == 0 && !spec.RandomAccess && !isPiped(spec)
+	hasParts := s.Gen.Resumable && s.Gen.Plan.Count() > 1
+	isParallel := s.MaxConnections() != 1 && !s.HashesOnTheFly() && !s.Traits.InOrder
+	isHTTP := s.SourceScheme().TakesHTTPOptions()
+	if !isVerified || !hasParts || !isParallel || !isHTTP {
+		return nil
+	}
+	urls := []string{s.Server().URL()}
+	for i, mirror := range spec.Mirrors {
+		if source := i + 1; source > s.SourceIndex && !s.dropped(source) && mirror.Scheme().TakesHTTPOptions() {
+			urls = append(urls, mirror.URL())
+		}
+	}
+	return urls
 }
 
 // usableSources returns the number of sources that are not dropped.

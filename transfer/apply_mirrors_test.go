@@ -68,6 +68,7 @@ func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 			Phase: PhaseQueued, Traits: Traits{Limits: parts.Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true},
 			Spec: request.Spec{Source: place.EndAt("http://h/a"), Mirrors: slices.Repeat([]place.Place{place.Of("http://m/a")}, len(sources)-1), Size: 10, SHA256: "good", Retries: 2},
 		}
+		s.Spec.Connections = 1 // one source at a time
 		asked := fetchFrom(t, s, sources)
 		var got errcode.Code
 		if s.Phase != PhaseCompleted {
@@ -112,6 +113,47 @@ func TestNoMirrorIsBlamedForMixedContent(t *testing.T) {
 	}
 	if s.Phase != PhaseQueued || s.Restarts != 1 || len(s.Fallbacks) > 0 || s.SourceIndex != 1 {
 		t.Errorf("the download is %s at source %d after %d restarts, with %v", s.Phase, s.SourceIndex, s.Restarts, s.Fallbacks)
+	}
+}
+
+func TestCombinedMirrorsAreTriedAloneAfterAMismatch(t *testing.T) {
+	s := &State{
+		Phase: PhaseQueued, Traits: Traits{Limits: parts.Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true},
+		Spec: request.Spec{Source: place.EndAt("http://h/a"), Mirrors: place.OfAll([]string{"http://m/a", "http://n/a"}), Size: 10, SHA256: "good"},
+	}
+	asked := fetchFrom(t, s, []string{"damaged", "good", "good"})
+	if !slices.Equal(asked, []int{0, 0, 1}) || s.Phase != PhaseCompleted || len(s.Fallbacks) != 1 || !s.dropped(0) {
+		t.Errorf("asked %v and ended %s with %v", asked, s.Phase, s.Fallbacks)
+	}
+}
+
+func TestWhenMirrorsAreCombined(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(*State)
+		want   string
+	}{
+		"checksum":             {func(*State) {}, "http://h/a http://m/a http://n/a"},
+		"two connections":      {func(s *State) { s.Spec.Connections = 2 }, "http://h/a http://m/a http://n/a"},
+		"the first has failed": {func(s *State) { s.SourceIndex = 1 }, "http://m/a http://n/a"},
+		"a dropped mirror":     {func(s *State) { s.Fallbacks = []Fallback{{Kind: FallbackDropped, Source: 1}} }, "http://h/a http://n/a"},
+		"no checksum":          {func(s *State) { s.Spec.SHA256 = "" }, ""},
+		"no mirror":            {func(s *State) { s.Spec.Mirrors = nil }, ""},
+		"one connection":       {func(s *State) { s.Spec.Connections = 1 }, ""},
+		"one part":             {func(s *State) { s.Spec.PartSize = 20 }, ""},
+		"after a mismatch":     {func(s *State) { s.Changes = 1 }, ""},
+		"random access":        {func(s *State) { s.Spec.RandomAccess = true }, ""},
+		"hashed in order":      {func(s *State) { s.Traits.ReadBack = false }, ""},
+		"from an FTP server":   {func(s *State) { s.SourceIndex = 2 }, ""},
+	} {
+		s := &State{
+			Phase: PhaseRunning, Traits: Traits{Limits: parts.Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true},
+			Spec: request.Spec{Source: place.EndAt("http://h/a"), Mirrors: place.OfAll([]string{"http://m/a", "ftp://f/a", "http://n/a"}), Size: -1, SHA256: "good", PartSize: 10},
+		}
+		tt.change(s)
+		_, _ = s.Apply(Opened{Size: 20, Ranges: true, Validator: content.Validator{ETag: `"1"`}}, Context{})
+		if got := strings.Join(s.CombinedSources(), " "); got != tt.want || s.Gen.Number == 0 || s.Gen.Mixed != (got != "") {
+			t.Errorf("%s: the sources are %q, want %q; the generation is %+v", name, got, tt.want, s.Gen)
+		}
 	}
 }
 

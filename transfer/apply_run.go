@@ -379,6 +379,7 @@ func (m *machine) newGeneration(ev Opened) {
 	if m.comparable(ev.Checksum) {
 		m.Gen.ServerChecksum = ev.Checksum
 	}
+	m.Gen.Mixed = len(m.combinableSources()) > 1
 	m.SHA256 = ""
 	if m.Gen.ServerSide && plan.Count() == 1 && (!m.MaybeBegun || m.Traits.InOrder) {
 		m.Gen.Token = m.nextToken()

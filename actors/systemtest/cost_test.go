@@ -31,7 +31,7 @@ func TestCostOfSmallDownload(t *testing.T) {
 		for i := range files {
 			download(fmt.Sprint(i))
 		}
-		costtest.Allocated().Since(before).Check(b.T, files, costtest.Allocations{Count: 425, Bytes: 61 << 10})
+		costtest.Allocated().Since(before).Check(b.T, files, costtest.Allocations{Count: 425, Bytes: 62 << 10})
 		requests := len(b.Source.Requests())
 		writes := counts.writes.Load()
 		reads := counts.reads.Load()

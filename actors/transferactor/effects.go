@@ -16,6 +16,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
+	"godwit/storage/hedge"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/parts"
@@ -26,6 +27,7 @@ import (
 // ioState holds the I/O resources and flags that one step of a transfer sets up and later steps use.
 type ioState struct {
 	source           backend.Opener  // used by the last Open effect and the requests that follow it
+	hedged           *hedge.Source   // the innermost part of source
 	copiesFromLeader bool            // the bytes come from another transfer that downloads the same URL
 	moveProbe        *filemove.Probe // checks that a move's source and destination differ; used only by its goroutines
 	window           *fetch.Window   // used by the last Fetch effect; nil if the whole file is kept
@@ -408,6 +410,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 	req := RequestFor(state, state.Server().URL(), 0, content.UnknownSize)
 	gen.Ledger = state.Gen.Ledger.Clone()
 	leftovers := t.leftoverSearch()
+	t.io.hedged.UseMirrors(state.CombinedSources())
 	cfg := fetch.Config{
 		Gen: gen,
 		Request: func(offset, length int64) backend.Request {

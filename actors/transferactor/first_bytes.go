@@ -6,6 +6,7 @@ import (
 
 	"godwit/actors/internal/copying/fetch"
 	"godwit/storage/backend"
+	"godwit/storage/hedge"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -21,7 +22,10 @@ type firstBytes struct {
 // Otherwise the result is zero.
 func (t *transferActor) firstBytes() firstBytes {
 	spec := &t.state.Spec
-	t.io.source = t.cfg.Stores.Source(spec)
+	run := t.run
+	most := t.state.MaxConnections()
+	t.io.hedged = &hedge.Source{Opener: t.cfg.Stores.Source(spec), HasRoom: func(n int) bool { return run.HasRoom(n, most) }}
+	t.io.source = t.io.hedged
 	if spec.Piped() {
 		t.io.source = backend.OpenFunc(t.cfg.Spool.OpenPipe)
 	}

@@ -251,6 +251,7 @@ func (t *transferActor) performance() fetch.BottleneckReport {
 	if report.Limit == fetch.Link {
 		report.Link = t.slot.path.Slowest()
 	}
+	report.Repeats = t.run.Job.Repeats()
 	if f, ok := t.io.source.(fetch.Follower); ok {
 		report.Leader = f.Leader()
 	}

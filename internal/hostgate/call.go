@@ -30,6 +30,8 @@ type Call struct {
 	Writes bool
 	// MaxBanWait is how long requests wait for a ban to end before failing without being sent, or 0 for the default.
 	MaxBanWait time.Duration
+	// NoRepeats prevents late requests from being sent again; see [StartRace].
+	NoRepeats bool
 	// Recheck, if not nil, is called after a request had to wait, to revalidate the caller's preconditions, such as the
 	// node's lease. If it fails, the request is not sent.
 	Recheck func(context.Context) error

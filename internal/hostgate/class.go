@@ -38,6 +38,7 @@ var errNoCapacity = errors.New("all connections to the host are in use")
 // classValue is the context value that holds the class.
 type classValue struct {
 	class           Class
+	isRepeat        bool
 	ended, declined atomic.Bool
 }
 

@@ -3,7 +3,7 @@
 // Transfers, listings and checks access the same server concurrently, so they must share its connection and rate
 // limits, and must all slow down when the server is overloaded. Each node therefore has one [Gates] value, with one
 // gate per host (a server or a bucket). A gate only delays requests. Retries belong to package retry, with the
-// exception of [RepeatForbidden].
+// exception of [RepeatForbidden] and [StartRace].
 //
 // # Limiters
 //
@@ -77,6 +77,14 @@
 // A request also exceeds both windows if its [Job] has a higher priority than those of all its competitors, or if it was
 // created at least 5s apart from them and they have run for 5s. That time doubles with each such request in progress.
 //
+// # Late and slow responses
+//
+// Each login remembers the response times and rates of its latest reads. A read without a response after 1s and four
+// times the 90th percentile is sent again, at most twice, and the first usable response wins ([StartRace]). Package
+// hedge uses the rates to request the rest of a slow body again. A login may repeat one request plus 5% of those that
+// were answered, and waste 1 MiB plus 3% of the bytes that it received. Nothing is repeated under a rate limit, at a
+// stated connection limit, on a congested link, or within a minute of a rejection.
+//
 // # Overdrafts
 //
 // A download can hold a connection while waiting for an upload that also needs one, so a strict limit could deadlock.
@@ -112,7 +120,8 @@
 // # Reading order
 //
 // Start with call.go and pass.go for the request lifecycle, gate.go for the queue, and limiter.go for the limits.
-// Special cases are in check.go, class.go, job.go, overdraft.go, pause.go and window.go. See response.go and forbidden.go
+// Special cases are in check.go, class.go, job.go, overdraft.go, pause.go, race.go, repeat.go and window.go.
+// See response.go and forbidden.go
 // for HTTP, conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package
 // admission.
 //

@@ -59,7 +59,8 @@ type login struct {
 	// peak is the highest number of concurrent connections so far.
 	peak int
 	// ahead holds the admitted [Ahead] requests.
-	ahead []*Pass
+	ahead   []*Pass
+	history history
 }
 
 func (l *login) set(learner hostlimit.Learner) {
@@ -99,7 +100,7 @@ func (g *gate) applyShare() {
 func (g *gate) loginOf(name Login, now time.Time) *login {
 	l := g.logins[name]
 	if l == nil {
-		l = &login{limiter: limiter{used: now}}
+		l = &login{limiter: limiter{used: now}, history: history{requestCredit: 1, byteCredit: firstByteCredit}}
 		l.set(hostlimit.NewLearner(g.host))
 		g.logins[name] = l
 	}
@@ -147,7 +148,7 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 		p.rank = g.rank
 		outer.innerSince = now
 	}
-	if p.class >= Urgent || p.continues {
+	if p.class >= Urgent || p.continues || p.isRepeat {
 		p.rank = 0
 	}
 	i := sort.Search(len(g.queue), func(i int) bool { return g.queue[i].rank > p.rank })

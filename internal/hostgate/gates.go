@@ -34,7 +34,8 @@ type Login struct{ Namespace, Account string }
 type Gates struct {
 	wanted chan struct{}
 	// inUse counts the admitted requests that have a connection of their own.
-	inUse atomic.Int64
+	inUse   atomic.Int64
+	repeats RepeatTotals
 
 	mu    sync.Mutex // guards the fields below, and all gates and passes
 	gates map[hostlimit.Key]*gate

@@ -12,7 +12,10 @@ const jobGap = 5 * time.Second
 
 // Job identifies the job that a request belongs to, so that congestion control can treat jobs fairly. The zero value
 // represents a job with default priority that was created long ago. It is safe for concurrent use.
-type Job struct{ origin atomic.Pointer[origin] }
+type Job struct {
+	origin  atomic.Pointer[origin]
+	repeats atomic.Int64
+}
 
 type origin struct {
 	priority int
@@ -22,6 +25,15 @@ type origin struct {
 // Set sets the job's priority and creation time for future requests. The default priority is 0; higher is more
 // important.
 func (j *Job) Set(priority int, created time.Time) { j.origin.Store(&origin{priority, created}) }
+
+// Repeats returns how many of the job's requests were sent again because they were late or slow.
+func (j *Job) Repeats() int64 { return j.repeats.Load() }
+
+func countRepeat(ctx context.Context) {
+	if j, ok := ctx.Value(jobKey{}).(*Job); ok {
+		j.repeats.Add(1)
+	}
+}
 
 type jobKey struct{}
 

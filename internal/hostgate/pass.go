@@ -43,6 +43,10 @@ type Pass struct {
 	class Class
 	// continues is set if the request takes over the connection of a request suspended with [Pass.Park].
 	continues bool
+	// isRepeat is set if the context comes from [ForRepeat].
+	isRepeat bool
+	// body identifies the response in its login's history, and is 0 until its rate is recorded.
+	body int
 	// check is nil unless the request is a write under [WithCheckedWrites].
 	check *check
 	// beforeGET and isLookup are set if the context comes from [BeforeGET] or [ForLookup].
@@ -110,6 +114,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	}
 	followsCheck := p.check != nil && !p.check.used.Swap(true)
 	p.origin = originOf(ctx)
+	p.isRepeat = IsRepeat(ctx)
 	p.isLookup = ctx.Value(lookupKey{}) != nil
 	p.beforeGET = ctx.Value(beforeGETKey{}) != nil
 	p.unreadSince.Store(awaitsServer)
@@ -219,6 +224,9 @@ func (p *Pass) report(e hostlimit.Event) {
 	p.answered = time.Now()
 	p.served = e.Outcome == hostlimit.Served
 	p.retryAfter = e.RetryAfter
+	if p.served && !p.call.Writes {
+		p.login.history.addAnswer(p.Latency())
+	}
 	e.Began = p.began
 	e.Now = time.Now()
 	e.InUse = len(p.login.holders)

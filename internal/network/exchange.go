@@ -116,6 +116,9 @@ func (x *Exchange) Enter(u *url.URL) error {
 	return nil
 }
 
+// Pass returns the host limiter's permit, or nil if there is none.
+func (x *Exchange) Pass() *hostgate.Pass { return x.pass.Load() }
+
 // Result returns the host limiter's permit and the HTTP status, from which [hostgate.RepeatForbidden] decides whether
 // to retry. If a password that the server has never accepted gets a 403, the permit is nil, so that a possibly wrong
 // password is not sent again.

@@ -29,6 +29,9 @@ type Location struct {
 	Side hostgate.Side
 	// MaxBanWait is the maximum time to wait if the server has temporarily blocked this client; see [hostgate.Call].
 	MaxBanWait time.Duration
+	// NoRepeats is set if the user limited the job's connections or bandwidth, so that no request may be sent twice to
+	// save time.
+	NoRepeats bool
 	// Disk is the disk that must be mounted for calls to succeed.
 	Disk Disk
 }
@@ -36,6 +39,7 @@ type Location struct {
 // LocationOf returns the Location for the source or destination of a request that has passed the access check.
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), MaxBanWait: maxBanWaitOf(spec, end)}
+	at.NoRepeats = spec.Connections > 0 || spec.HasOwnRate()
 	// When transferring between a bucket and another server, the configured proxy is meant for the other server and may
 	// be unable to reach a bucket on the local network. In that case, use the proxy for S3 only if the user asked for
 	// it.

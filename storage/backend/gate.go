@@ -22,6 +22,7 @@ type gateAccess struct {
 	user       hostgate.Login
 	side       hostgate.Side
 	maxBanWait time.Duration
+	noRepeats  bool
 	// limits holds the per-host limits that were set for this job.
 	limits hostlimit.Limits
 }
@@ -36,6 +37,7 @@ func (r *Resolver) gateAccess(at Location) gateAccess {
 		user:       hostgate.Login{Namespace: r.Namespace, Account: account},
 		side:       at.Side,
 		maxBanWait: at.MaxBanWait,
+		noRepeats:  at.NoRepeats,
 		limits:     hostlimit.Limits(at.HostLimits),
 	}
 }
@@ -83,7 +85,7 @@ func (g Guard) gated(ctx context.Context, use Access, url string, r *remote.Remo
 		return ctx
 	}
 	host := hostlimit.KeyOf(place.Of(url))
-	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read, MaxBanWait: g.maxBanWait}
+	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read, MaxBanWait: g.maxBanWait, NoRepeats: g.noRepeats}
 	if c.Writes && !host.IsBucket() { // bucket transports already recheck each request after the limiter
 		c.Recheck = mayChange
 	}

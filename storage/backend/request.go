@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -135,6 +136,9 @@ type Response struct {
 	// Body delivers exactly Length bytes or fails with an *errcode.Error. A read fails if the
 	// transfer stalls or its rate falls below the minimum.
 	Body io.ReadCloser
+	// Pass is the host limiter's permit if Body comes over HTTP and may be replaced by another response, and otherwise nil.
+	// Closing such a body interrupts a read.
+	Pass *hostgate.Pass
 	// Delimited reports whether a web server marks the end of Body by some means other than closing the connection, so
 	// that a truncated response causes a read error.
 	Delimited bool

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"godwit/internal/hostgate"
 	"godwit/transfer/hostlimit"
 )
 
@@ -34,6 +36,17 @@ func (m *Meter) WatchHosts(list func(context.Context) ([]hostlimit.Status, error
 		refusals:    desc("godwit_host_recent_refusals", "Number of requests rejected by a host in the last minute.", "host"),
 		waiting:     desc("godwit_host_waiting", "Number of transfers and requests waiting for a host, by cause.", "host", "limit"),
 	})
+}
+
+// WatchRepeats registers the metrics for requests that were sent again to save time.
+func (m *Meter) WatchRepeats(totals *hostgate.RepeatTotals) {
+	counter := func(name, help string, total *atomic.Int64) {
+		opts := prometheus.CounterOpts{Name: name, Help: help}
+		m.registry.MustRegister(prometheus.NewCounterFunc(opts, func() float64 { return float64(total.Load()) }))
+	}
+	counter("godwit_repeated_late_requests_total", "Number of requests sent again because the response was late.", &totals.Late)
+	counter("godwit_repeated_slow_requests_total", "Number of requests for the rest of a slow response.", &totals.Slow)
+	counter("godwit_repeated_bytes_total", "Bytes received twice in order to replace slow responses.", &totals.Bytes)
 }
 
 // Describe implements [prometheus.Collector].

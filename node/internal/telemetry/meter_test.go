@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 )
 
@@ -17,6 +18,7 @@ func TestMetricsAreTheDocumentedOnes(t *testing.T) {
 	m := NewMeter("v")
 	m.Use(1, backend.NewBufferPool(1), nil)
 	m.WatchHosts(nil)
+	m.WatchRepeats(hostgate.New().Repeats())
 	m.WatchAttention(nil)
 	m.registry.Describe(descriptions)
 	close(descriptions)

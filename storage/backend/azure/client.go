@@ -16,7 +16,6 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/service"
 
 	"godwit/internal/hostgate"
-	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
@@ -188,7 +187,7 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 		req.Body = x.payload.Reader()
 		req.GetBody = func() (io.ReadCloser, error) { return x.payload.Reader(), nil }
 	}
-	resp, err := network.RoundTrip(x.pass, c.transport, req)
+	resp, err := objstore.RoundTrip(x.pass, c.transport, req)
 	if err != nil {
 		return nil, err
 	}

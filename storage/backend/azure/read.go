@@ -49,7 +49,7 @@ func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 			return nil, readError(err)
 		}
 	}
-	return backend.StoredResponse(req, info, body)
+	return objstore.Response(ctx, req, info, body)
 }
 
 func (o object) head(ctx context.Context) (http.Header, error) {

@@ -16,7 +16,6 @@ import (
 	"unicode/utf8"
 
 	"godwit/internal/hostgate"
-	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/objstore"
@@ -175,7 +174,7 @@ func (c *client) sendOnce(ctx context.Context, r *request) (_ *http.Response, er
 		req.Body = r.body()
 		req.ContentLength = int64(r.size)
 	}
-	resp, err := network.RoundTrip(pass, objstore.Fenced{Next: cmp.Or(r.transport, c.Transport)}, req)
+	resp, err := objstore.RoundTrip(pass, objstore.Fenced{Next: cmp.Or(r.transport, c.Transport)}, req)
 	if err != nil {
 		return nil, r.interrupted(err)
 	}

@@ -67,7 +67,7 @@ func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	if err != nil {
 		return nil, backend.ReadError(c.explainMissing(ctx, name, err))
 	}
-	return backend.StoredResponse(req, o.info(), body)
+	return objstore.Response(ctx, req, o.info(), body)
 }
 
 // open reads a byte range with a single XML API request. If that is rejected, it falls back to the JSON API, which

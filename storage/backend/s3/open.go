@@ -29,7 +29,7 @@ func (s *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	if err != nil {
 		return nil, err
 	}
-	return backend.StoredResponse(req, info, body)
+	return objstore.Response(ctx, req, info, body)
 }
 
 // openRange opens a byte range of an object. A negative length reads to the end. It returns ErrInvalid if offset is

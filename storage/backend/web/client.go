@@ -242,8 +242,7 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 		return nil, err
 	}
 	x := network.NewExchange(ctx, h.url.Host, through.Proxy)
-	requested := req.URL // capturing req would move it to the heap
-	x.TooSlow = func() { c.held.add(requested) }
+	x.TooSlow = func() { c.held.add(req.URL) }
 	r, err := http.NewRequestWithContext(x.Context, h.method, h.url.String()+h.typeCode, http.NoBody)
 	if err != nil {
 		x.Cancel(nil)
@@ -271,14 +270,23 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 		x.TooSlow()
 		x.Cancel(network.ErrNoAnswer)
 	}))
-	resp, err := through.Send(x, through.Pooled, r, auth)
+	race := c.startRace(ctx, x, req, h, *auth)
+	x.Response, err = through.Send(x, through.Pooled, r, auth)
 	timer.Stop()
 	if err != nil {
 		err = x.Explain(err)
 		x.Cancel(nil)
+	}
+	if faster, won := race.Finish(err == nil && x.Response.StatusCode < http.StatusBadRequest); won {
+		if err == nil {
+			x.Discard()
+		}
+		*auth = faster.auth
+		return faster.x, nil
+	}
+	if err != nil {
 		return nil, err
 	}
-	x.Response = resp
 	return x, nil
 }
 
@@ -366,6 +374,9 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	}
 	r.Body = x.Body(r.Length, config)
 	r.Delimited = x.Delimited()
+	if len(x.Response.Trailer) == 0 { // replacing the response would lose its digest
+		r.Pass = x.Pass()
+	}
 	if !req.HasChecksum {
 		checkTrailer(r, x.Response)
 	}

@@ -81,6 +81,8 @@ type BottleneckReport struct {
 	Link string
 	// Leader is the ID of another transfer from which this one copies its data, or "" if it downloads the data itself.
 	Leader string
+	// Repeats counts the late or slow requests that were sent again.
+	Repeats int64
 }
 
 // Report summarizes a transfer's samples. most is the transfer's connection limit, or 0 for none. upload is true if the

@@ -208,6 +208,13 @@ func (r *Run) RemoveInFlight(n int64) {
 // Connections returns the maximum number of connections that the transfer may open, or 0 for no limit.
 func (r *Run) Connections() int { return int(r.share.Load()) }
 
+// HasRoom reports whether n additional connections could speed up the run. most is its connection limit, or 0.
+func (r *Run) HasRoom(n, most int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return !r.Limited() && (most == 0 || max(r.connected, 1)+n <= most)
+}
+
 // Ended reports whether all of the run's goroutines have finished.
 func (r *Run) Ended() bool {
 	r.mu.Lock()

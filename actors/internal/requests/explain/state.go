@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"strconv"
 	"time"
 
 	"godwit/actors/internal/scheduling/admission"
@@ -34,6 +35,12 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 			out = append(out, s.WaitReason)
 		}
 		out = append(out, now.sentences(s)...)
+		if s.CombinedSources() != nil {
+			out = append(out, "the mirrors are used together, because a checksum verifies the result")
+		}
+		if now.Repeats > 0 {
+			out = append(out, "requests repeated because a response was late or slow: "+strconv.FormatInt(now.Repeats, 10))
+		}
 	case transfer.PhaseVerifying:
 		out = append(out, "the transfer is running: all data was received and the checksum is being computed")
 	case transfer.PhaseCompleting:

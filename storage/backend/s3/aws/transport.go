@@ -17,7 +17,7 @@ import (
 
 	"godwit/internal/hostgate"
 	"godwit/internal/lazyregexp"
-	"godwit/internal/network"
+	"godwit/storage/backend/objstore"
 )
 
 // CodeExpired is the error code for expired credentials.
@@ -132,7 +132,7 @@ func (t *Transport) sendOnce(req *http.Request, region string, changed bool) (_ 
 			return nil, err
 		}
 	}
-	return network.RoundTrip(pass, t.Base, req)
+	return objstore.RoundTrip(pass, t.Base, req)
 }
 
 // regionalHost matches AWS S3 host names that include a region.

@@ -1,0 +1,134 @@
+package hostgate
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"godwit/internal/panics"
+)
+
+const (
+	// maxRepeats is how often one request is repeated. The second time needs twice the delay.
+	maxRepeats = 2
+	// raceTick is the unit in which a race measures time. It counts ticks instead of reading the clock, so that a
+	// process that was suspended does not find all its requests late.
+	raceTick = 250 * time.Millisecond
+)
+
+// Repeater sends a request of which T is the response.
+type Repeater[T any] struct {
+	// Send sends the request again, through [Enter]. If it does not get a response that can replace the original one,
+	// it releases what it got and returns false. Calls may be concurrent.
+	Send func(ctx context.Context) (_ T, ok bool)
+	// Discard releases a response that is not needed.
+	Discard func(T)
+	// Abort interrupts the original request.
+	Abort func(cause error)
+}
+
+// Race repeats a request while its response is late. The first usable response wins.
+type Race[T any] struct {
+	Repeater[T]
+	ctx     context.Context
+	first   *Pass
+	running sync.WaitGroup
+
+	mu      sync.Mutex // guards the fields below
+	timer   *time.Timer
+	waited  time.Duration
+	repeats []*repeat
+	// ended is set once the original request has ended, and decided once a request has won. winner is nil unless that
+	// is a repeat.
+	ended, decided bool
+	winner         *repeat
+	response       T
+}
+
+type repeat struct {
+	call   *call
+	cancel context.CancelFunc
+}
+
+// MayRepeat reports whether p's call allows [StartRace]. The caller must know that the request is safe to repeat.
+func (p *Pass) MayRepeat() bool {
+	return p != nil && !p.isRepeat && !p.call.Writes && !p.call.NoRepeats
+}
+
+// StartRace watches the request that first admitted. The caller sends that request, and then calls [Race.Finish]. The
+// context of a winning repeat lasts as long as ctx.
+func StartRace[T any](ctx context.Context, first *Pass, how Repeater[T]) *Race[T] {
+	r := &Race[T]{Repeater: how, ctx: ctx, first: first}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.timer = time.AfterFunc(raceTick, panics.Guard(ctx, r.tick))
+	return r
+}
+
+func (r *Race[T]) tick() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ended || r.decided || len(r.repeats) == maxRepeats {
+		return
+	}
+	r.timer.Reset(raceTick)
+	r.waited += raceTick
+	if r.waited < minLate || !r.first.reserveRepeat(r.ctx, r.waited>>len(r.repeats)) {
+		return
+	}
+	// The repeat gets a call of its own, so that it becomes the call's latest request only if it wins.
+	c := r.first.call
+	one := &repeat{call: &call{Call: c.Call, gates: c.gates, outer: c.outer, works: c.works}}
+	ctx, cancel := context.WithCancel(ForRepeat(context.WithValue(r.ctx, callKey{}, one.call)))
+	one.cancel = cancel
+	r.repeats = append(r.repeats, one)
+	r.running.Go(panics.Guard(ctx, func() {
+		if response, ok := r.Send(ctx); ok && !r.win(one, response) {
+			r.Discard(response)
+		}
+	}))
+}
+
+// win makes a repeat the winner, unless there already is one.
+func (r *Race[T]) win(one *repeat, response T) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.decided {
+		return false
+	}
+	r.decided = true
+	r.winner = one
+	r.response = response
+	r.first.call.latest.Store(one.call.latest.Load())
+	r.Abort(context.Canceled)
+	r.cancelLosers()
+	return true
+}
+
+// cancelLosers cancels all other repeats once there is a winner, and before that only those that were not sent.
+func (r *Race[T]) cancelLosers() {
+	for _, one := range r.repeats {
+		if one != r.winner && (r.decided || one.call.latest.Load() == nil) {
+			one.cancel()
+		}
+	}
+}
+
+// Finish ends the race when the original request has ended, and returns the response of a repeat if one has won. The
+// caller must then discard the original response. A nil Race has no winner.
+//
+// If the original request did not succeed, Finish waits for the repeats that were sent. One of them may be the cause,
+// by using up a URL that works only once.
+func (r *Race[T]) Finish(succeeded bool) (response T, won bool) {
+	if r == nil {
+		return response, false
+	}
+	r.mu.Lock()
+	r.timer.Stop()
+	r.ended = true
+	r.decided = r.decided || succeeded
+	r.cancelLosers()
+	r.mu.Unlock()
+	r.running.Wait()
+	return r.response, r.winner != nil
+}
