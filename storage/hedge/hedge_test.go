@@ -61,7 +61,8 @@ func (s *servers) Open(ctx context.Context, req backend.Request) (*backend.Respo
 		pass.Leave()
 		return nil, errcode.Errorf(errcode.Status, "no response")
 	}
-	version, from := file, req.Offset
+	version := file
+	from := req.Offset
 	if a.changed { // without a new ETag
 		version.Generation++
 	}
