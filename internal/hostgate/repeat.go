@@ -97,6 +97,20 @@ func (p *Pass) welcomesRepeats(now time.Time) bool {
 	return !refused && !linkIsFull && !slices.ContainsFunc(p.limiters, isLimited)
 }
 
+// MayResend reports whether the host and the link allow canceling p's request for being slow, and sending it again. The
+// caller keeps the budget.
+func (p *Pass) MayResend() bool {
+	if p == nil {
+		return true
+	}
+	all := p.gate.all
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	now := time.Now()
+	all.window.sample(all, now) // nothing else does while only the slow request is left
+	return p.welcomesRepeats(now)
+}
+
 // reserveRepeat reports whether a request that has waited so long for its response is late and may be repeated, and if
 // so pays for that. It acquires the lock.
 func (p *Pass) reserveRepeat(ctx context.Context, waited time.Duration) bool {

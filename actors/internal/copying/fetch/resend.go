@@ -86,7 +86,7 @@ func (f *fetcher) shouldResend(r *partRequest) bool {
 	if !open || f.run.Limited() || !f.uploads.isBehind(time.Since(r.began), sent, size) {
 		return false
 	}
-	return !r.pass.IsHeldBack() && f.uploads.spend(float64(sent)/float64(size))
+	return r.pass.MayResend() && f.uploads.spend(float64(sent)/float64(size))
 }
 
 // uploadPace holds the times that an upload's latest parts took, and its budget for sending parts again. The zero value

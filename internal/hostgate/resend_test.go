@@ -7,11 +7,11 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-func TestRequestIsHeldBackOnAFullLink(t *testing.T) {
+func TestNoResendOnAFullLink(t *testing.T) {
 	for name, tc := range map[string]struct {
 		link *link
 		want bool
-	}{"full": {slowLink(), true}, "not full": {fastLink(), false}} {
+	}{"full": {slowLink(), false}, "not full": {fastLink(), true}} {
 		t.Run(name, inBubble(func(t *testing.T) {
 			gates := windowedGates()
 			w := &workload{link: tc.link, workers: 8, size: endless, rate: mbit / 4, writes: true}
@@ -19,24 +19,24 @@ func TestRequestIsHeldBackOnAFullLink(t *testing.T) {
 			defer pass.Leave()
 			w.start(t, gates)
 			time.Sleep(10 * time.Second)
-			if got := pass.IsHeldBack(); got != tc.want {
-				t.Errorf("IsHeldBack() = %v, want %v", got, tc.want)
+			if got := pass.MayResend(); got != tc.want {
+				t.Errorf("MayResend() = %v, want %v", got, tc.want)
 			}
 		}))
 	}
 }
 
-func TestRequestIsHeldBackByItsHost(t *testing.T) {
+func TestNoResendToABusyHost(t *testing.T) {
 	for name, tc := range map[string]struct {
 		share Share
 		other hostlimit.Outcome
 		after time.Duration
 		want  bool
 	}{
-		"request rate":     {Share{Connections: 2, RequestRate: 100, Stated: true}, hostlimit.Served, 0, true},
-		"refusal":          {Share{Connections: 2}, hostlimit.Unavailable, time.Second, true},
-		"old refusal":      {Share{Connections: 2}, hostlimit.Unavailable, 2 * hostlimit.Memory, false},
-		"connection limit": {Share{Connections: 2, Stated: true}, hostlimit.Served, 0, false},
+		"request rate":     {Share{Connections: 2, RequestRate: 100, Stated: true}, hostlimit.Served, 0, false},
+		"refusal":          {Share{Connections: 2}, hostlimit.Unavailable, time.Second, false},
+		"old refusal":      {Share{Connections: 2}, hostlimit.Unavailable, 2 * hostlimit.Memory, true},
+		"connection limit": {Share{Connections: 2, Stated: true}, hostlimit.Served, 0, true},
 	} {
 		t.Run(name, inBubble(func(t *testing.T) {
 			ctx := withShare(tc.share).Context(t.Context(), write)
@@ -46,8 +46,8 @@ func TestRequestIsHeldBackByItsHost(t *testing.T) {
 			other.Report(tc.other)
 			other.Leave()
 			time.Sleep(tc.after)
-			if got := pass.IsHeldBack(); got != tc.want {
-				t.Errorf("IsHeldBack() = %v, want %v", got, tc.want)
+			if got := pass.MayResend(); got != tc.want {
+				t.Errorf("MayResend() = %v, want %v", got, tc.want)
 			}
 		}))
 	}
