@@ -17,6 +17,10 @@ type Conn struct {
 	all *Gates
 	// pool identifies the connection pool that owns the connection, as passed to AwaitConn. It may be nil.
 	pool any
+	// gate and login are those of the request that called AwaitConn, or nil. accepted is set by [Conn.Accepted].
+	gate     *gate
+	login    *login
+	accepted bool
 	// socket is nil during the dial.
 	socket   io.Closer
 	limiters []*limiter
@@ -56,7 +60,7 @@ func (p *Pass) AwaitConn(ctx context.Context, pool any) (*Conn, error) {
 		// while the limit is reached or the request already has a connection. Idle connections of the same pool are not
 		// evicted, because the pool is about to reuse them. See TestDialWaitsForItsOwnPoolAndReplacesAnother.
 		if (p.conn == nil || p.conn.closed) && p.evictIdle(pool) {
-			c := &Conn{all: all, pool: pool}
+			c := &Conn{all: all, pool: pool, gate: p.gate, login: p.login}
 			c.countFor(p.limiters)
 			return c, nil
 		}
@@ -107,10 +111,16 @@ func (p *Pass) releaseConn() {
 }
 
 // evictIdle closes idle connections outside pool until the host's and the job's limits allow one more connection, and
-// reports whether it succeeded. Learned limits are not applied here.
+// reports whether it succeeded. A learned limit applies only if it comes from refused connections.
 func (p *Pass) evictIdle(pool any) bool {
 	for _, l := range p.limiters {
-		if l != &p.login.limiter && l.counts(p) && !l.closeIdle(l.allowedConns()-1, pool) {
+		applies := l != &p.login.limiter || p.login.limitsConns
+		allowed := l.allowedConns()
+		if p.isStream && !l.Stated {
+			// Streams that fall back to HTTP/1.1 take turns on the connections that they were admitted for.
+			allowed = max(l.Connections, 1)
+		}
+		if applies && l.counts(p) && !l.closeIdle(allowed-1, pool) {
 			return false
 		}
 	}
@@ -176,7 +186,7 @@ func (l *limiter) allowedConns() int {
 		// connection after each file, the next file would have to connect and log in again.
 		return max(2, len(l.holders))
 	}
-	return max(l.Connections, len(l.holders))
+	return max(l.Connections, l.load())
 }
 
 // closeSurplus closes idle connections in excess of an explicitly configured limit. Under a default limit they are left

@@ -18,7 +18,8 @@
 //
 // A connection limit is "stated" if it is explicitly configured, as opposed to a default or learned limit. Multiplexed
 // requests ([Request.Multiplexed]) count only against stated limits. Rate limits space requests evenly, 3% below the
-// configured rate, and allow no bursts.
+// configured rate, and allow no bursts. Small reads over HTTP/2 are streams, up to four of which count as one connection
+// of the default limit; see streams.go.
 //
 // # Request lifecycle
 //
@@ -49,6 +50,8 @@
 // limits are lowered when requests for three different files get status 429 or 503 and more than 10% of recent
 // responses are rejections, so a single broken file does not cause throttling. The limits then recover gradually; see
 // [hostlimit.Learn]. The cuts are undone if rejections go on well below a rate that the host has been serving.
+//
+// If a server refuses three connections in a row while it accepts others, those become the limit; see refused.go.
 //
 // A pause delays all of a login's requests, regardless of class. There are two kinds:
 //

@@ -61,6 +61,12 @@ type login struct {
 	// ahead holds the admitted [Ahead] requests.
 	ahead   []*Pass
 	history history
+	// refusedConns counts the connections that were refused since the last one was accepted. limitsConns is set if the
+	// learner's ceiling comes from such refusals, and so limits connections rather than requests.
+	refusedConns int
+	limitsConns  bool
+	// maxStreams is the last argument of [Pass.AllowStreams].
+	maxStreams int
 }
 
 func (l *login) set(learner hostlimit.Learner) {
@@ -68,6 +74,11 @@ func (l *login) set(learner hostlimit.Learner) {
 	limits := learner.Limits()
 	l.Connections = limits.Connections
 	l.RequestRate = limits.RequestRate
+	l.limitsConns = l.limitsConns && learner.HasCeiling()
+	l.streamsPerConn = 1
+	if l.limitsConns {
+		l.streamsPerConn = min(learner.Requests(), l.maxStreams) / l.Connections
+	}
 }
 
 // mayForget reports whether the login's state can be discarded. It must be kept while the login is in use, while a
@@ -236,6 +247,7 @@ func nextCheck(now time.Time) time.Time {
 func (g *gate) admit(p *Pass, now time.Time) {
 	p.state = admitted
 	p.began = now
+	p.isStream = p.mayStream() && p.fitsLimits()
 	p.countInUse(1)
 	g.all.window.admit(p, now)
 	p.call.latest.Store(p)

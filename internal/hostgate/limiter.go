@@ -24,6 +24,9 @@ type limiter struct {
 	holders []*Pass
 	bySide  [sides]int
 	waiting int
+	// streams counts the holders that are streams. streamsPerConn of them count as one connection; see
+	// [limiter.packing].
+	streams, streamsPerConn int
 	// conns holds the connections that are open or being opened, including idle ones. dials is used to wake goroutines
 	// blocked in AwaitConn, and is nil if there are none.
 	conns []*Conn
@@ -62,7 +65,10 @@ func (l *limiter) hasCapacity(p *Pass) bool {
 		// TestSourcesLeaveRoomForTheirDestinations.
 		return false
 	}
-	return len(l.holders) < l.Connections
+	if p.mayStream() {
+		return l.exclusive()+l.streams/l.packing() < l.Connections
+	}
+	return l.load() < l.Connections
 }
 
 func (l *limiter) admit(p *Pass, now time.Time) {
@@ -74,6 +80,9 @@ func (l *limiter) admit(p *Pass, now time.Time) {
 	if l.counts(p) {
 		l.holders = append(l.holders, p)
 		l.bySide[p.call.Side]++
+		if p.isStream {
+			l.streams++
+		}
 		l.changed = now
 	}
 }
@@ -83,6 +92,9 @@ func (l *limiter) release(p *Pass, now time.Time) {
 	if i := slices.Index(l.holders, p); i >= 0 {
 		l.holders = slices.Delete(l.holders, i, i+1)
 		l.bySide[p.call.Side]--
+		if p.isStream {
+			l.streams--
+		}
 		l.changed = now
 	}
 }

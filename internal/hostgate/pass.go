@@ -22,6 +22,8 @@ type Request struct {
 	// Multiplexed is set if the request shares a connection with others. It then counts only against explicitly
 	// configured limits.
 	Multiplexed bool
+	// MayStream is set for a small read that can share an HTTP/2 connection; see [Pass.AllowStreams].
+	MayStream bool
 	// Accepted is the number of connections that the server is assumed to accept. Only [Ahead] requests need it.
 	Accepted int
 	// Continues, if not nil, is a request suspended with [Pass.Park] whose connection this request takes over.
@@ -47,6 +49,8 @@ type Pass struct {
 	isRepeat bool
 	// body identifies the response in its login's history, and is 0 until its rate is recorded.
 	body int
+	// isStream is set while the request counts as a stream.
+	isStream bool
 	// check is nil unless the request is a write under [WithCheckedWrites].
 	check *check
 	// beforeGET and isLookup are set if the context comes from [BeforeGET] or [ForLookup].
@@ -206,6 +210,7 @@ func (p *Pass) HalveConnections(began time.Time) {
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
 	if l := p.login; !began.Before(l.learner.Lowered) {
+		l.limitsConns = false // the server has rejected requests, so each stream counts
 		accepted := max(min(l.peak, l.Connections)/2, 1)
 		p.gate.learn(l, hostlimit.Event{Outcome: hostlimit.TooManyConnections, Now: time.Now(), InUse: accepted + 1})
 	}

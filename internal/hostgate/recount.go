@@ -68,7 +68,7 @@ func (w *nodeWindow) recount(gs *Gates) (err error) {
 // recount verifies a limiter's counters against the given numbers of queued and non-multiplexed requests.
 func (l *limiter) recount(waiting, exclusive map[*limiter]int) error {
 	var bySide [sides]int
-	holders := 0
+	var holders, streams int
 	for _, p := range l.holders {
 		if p.state != admitted {
 			return errors.New("request holds a connection but was not admitted by the limiter")
@@ -77,6 +77,9 @@ func (l *limiter) recount(waiting, exclusive map[*limiter]int) error {
 		if !p.request.Multiplexed {
 			holders++
 		}
+		if p.isStream {
+			streams++
+		}
 	}
 	if slices.ContainsFunc(l.conns, func(c *Conn) bool { return !slices.Contains(c.limiters, l) }) {
 		return errors.New("connection is still counted by a limiter after release")
@@ -84,6 +87,7 @@ func (l *limiter) recount(waiting, exclusive map[*limiter]int) error {
 	return errors.Join(
 		invariants.Equal("waiting requests", l.waiting, waiting[l]),
 		invariants.Equal("holders", holders, exclusive[l]),
+		invariants.Equal("streams", l.streams, streams),
 		invariants.Equal("active requests by copy side", l.bySide, bySide),
 	)
 }

@@ -86,7 +86,7 @@ func (g *gate) usage(now time.Time) Usage {
 		Host:          g.key,
 		Own:           g.own,
 		Share:         g.shared.Share,
-		InUse:         len(g.shared.holders),
+		InUse:         g.shared.load(),
 		Waiting:       g.shared.waiting,
 		Open:          len(g.shared.conns),
 		Stalled:       g.shared.isIdleSince(now.Add(-stalledAfter)),

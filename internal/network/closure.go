@@ -21,11 +21,16 @@ type OpenEnded interface {
 type underTLS struct {
 	net.Conn
 	ended atomic.Bool
+	// received is set by each read that returns bytes.
+	received atomic.Bool
 }
 
 // Read implements io.Reader.
 func (c *underTLS) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.received.Store(true)
+	}
 	if n == 0 && errors.Is(err, io.EOF) {
 		c.ended.Store(true)
 	}
@@ -40,17 +45,16 @@ type openEnded struct {
 // Confirmed implements [OpenEnded].
 func (b openEnded) Confirmed() bool { return !b.conn.ended.Load() }
 
-// Delimited reports whether the body has a length or is chunked, so that truncation causes a read error.
+// Delimited reports whether the body has a length, is chunked or is an HTTP/2 stream, so that truncation causes a read error.
 func (x *Exchange) Delimited() bool {
 	r := x.Response
-	return r.ContentLength >= 0 || len(r.TransferEncoding) > 0
+	return r.ContentLength >= 0 || len(r.TransferEncoding) > 0 || r.ProtoMajor == 2
 }
 
 // markOpenEnded returns the body as an [OpenEnded] if it is one, and otherwise unchanged.
 func (x *Exchange) markOpenEnded(body io.ReadCloser) io.ReadCloser {
 	conn := x.underTLS.Load()
-	r := x.Response
-	if conn == nil || r.ContentLength >= 0 || len(r.TransferEncoding) > 0 || r.Body == http.NoBody {
+	if conn == nil || x.Delimited() || x.Response.Body == http.NoBody {
 		return body
 	}
 	return openEnded{body, conn}

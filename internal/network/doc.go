@@ -11,6 +11,12 @@
 // operator allows them. The policy is checked twice: on the URL, to reject it early, and on every
 // address that is dialed.
 //
+// # HTTP/2
+//
+// A small read that runs beside others offers HTTP/2 when it dials (http2.go). Such reads share connections only once
+// the host limiter allows no more of them. Everything else uses HTTP/1.1. If a stream fails, its request is sent again
+// ([Attempts]), and unless the server has merely retired the connection, the host gets HTTP/1.1 for a minute.
+//
 // # Timeouts
 //
 // Dialing, the TLS handshake and the response header have separate timeouts. Reading a body fails

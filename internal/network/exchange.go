@@ -51,6 +51,13 @@ type Exchange struct {
 	sent, answered atomic.Bool
 	// resent is set if the whole request was written more than once.
 	resent atomic.Bool
+	// mayStream allows HTTP/2. offersHTTP2, if not nil, gets the request's new connections on which the server chooses
+	// it. streamLost is set if the request failed for a reason that may not apply to HTTP/1.1.
+	mayStream   bool
+	offersHTTP2 atomic.Pointer[streamHost]
+	streamLost  atomic.Bool
+	// refused is set if the request failed because the server accepts no further connection.
+	refused bool
 }
 
 // NewExchange starts a request to a host. proxy is "" for a direct connection.
@@ -99,10 +106,19 @@ func passOf(ctx context.Context) *hostgate.Pass {
 	return nil
 }
 
+// offerOf returns the host that takes a new HTTP/2 connection, or nil if the request that triggered a dial needs
+// HTTP/1.1.
+func offerOf(ctx context.Context) *streamHost {
+	if x, ok := ctx.Value(exchangeKey{}).(*Exchange); ok {
+		return x.offersHTTP2.Load()
+	}
+	return nil
+}
+
 // Enter blocks until the context's host limiter, if any, admits the request. The limiter slot is released when the
 // response ends or Cancel is called.
 func (x *Exchange) Enter(u *url.URL) error {
-	pass, err := hostgate.Enter(x.Context, hostgate.Request{Host: hostlimit.Key(x.host), Subject: u.RequestURI()})
+	pass, err := hostgate.Enter(x.Context, hostgate.Request{Host: hostlimit.Key(x.host), Subject: u.RequestURI(), MayStream: x.mayStream})
 	if err != nil {
 		return x.Explain(err)
 	}
@@ -178,6 +194,9 @@ func (x *Exchange) Wrote() bool {
 
 // Resent reports whether the request was sent again, because its first connection was lost without a response.
 func (x *Exchange) Resent() bool { return x.resent.Load() }
+
+// StreamLost reports whether the request or its body failed over HTTP/2, and may succeed over HTTP/1.1.
+func (x *Exchange) StreamLost() bool { return x.streamLost.Load() }
 
 // Explain converts an error from this exchange to an *errcode.Error.
 func (x *Exchange) Explain(err error) *errcode.Error {

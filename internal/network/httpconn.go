@@ -58,13 +58,26 @@ func (d *httpDialer) openCounted(ctx context.Context, address string, connect fu
 	conn, err := connect()
 	if err != nil {
 		place.leave()
+		if isRefusal(err) && counted.Refused() {
+			return nil, refusedError{err}
+		}
 		counted.Closed()
 		return nil, err
+	}
+	secured, isTLS := conn.(*tls.Conn)
+	if isTLS {
+		counted.Accepted()
+	}
+	if host := offerOf(ctx); host != nil && isTLS && secured.ConnectionState().NegotiatedProtocol == "h2" {
+		place.leave()
+		host.adopt(ctx, &d.config, address, countedTLS{secured, counted})
+		return nil, errUseStream
 	}
 	c := &httpConn{
 		Conn:      conn,
 		place:     place,
 		counted:   counted,
+		accepted:  isTLS,
 		responses: framing.NewReader(conn, d.config.ReadBuffer, int(d.config.MaxHeaderBytes)),
 	}
 	place.connected(c)
@@ -87,6 +100,9 @@ func (d *httpDialer) secure(ctx context.Context, network, address string) (net.C
 	}
 	config := d.tls.Clone()
 	config.ServerName, _, _ = net.SplitHostPort(address) // reach already validated the address
+	if offerOf(ctx) != nil {
+		config.NextProtos = []string{"h2", "http/1.1"}
+	}
 	ctx, cancel := context.WithTimeout(ctx, d.config.TLSTimeout)
 	defer cancel()
 	secured := tls.Client(&underTLS{Conn: conn}, config)
@@ -106,6 +122,9 @@ type httpConn struct {
 	responses *framing.Reader
 	place     *dialState
 	counted   *hostgate.Conn
+	// accepted is set once the server has sent something. A firewall may complete the TCP handshake first, and only
+	// then refuse a connection.
+	accepted bool
 }
 
 // NetConn returns the wrapped connection.
@@ -125,6 +144,14 @@ func (c *httpConn) Read(p []byte) (int, error) {
 	n, err := c.responses.Read(p)
 	if n > 0 {
 		c.place.received(c.responses.Complete())
+	}
+	switch {
+	case c.accepted:
+	case n > 0:
+		c.accepted = true
+		c.counted.Accepted()
+	case isRefusal(err) && c.place.awaiting.Load():
+		c.counted.Refused() // the request is not sent again, because the server may have executed it
 	}
 	return n, err
 }

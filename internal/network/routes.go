@@ -55,11 +55,12 @@ type routeKey struct {
 	digestOnly                    bool
 }
 
-// Route holds the HTTP transports for one set of network settings. They use only HTTP/1.1. HTTP/2 would put all ranges
+// Route holds the HTTP transports for one set of network settings. Only small reads use HTTP/2. It would put all ranges
 // of a file on one connection, take twice the CPU time per byte, and hide that a server has stopped reading an upload.
 type Route struct {
 	// Pooled reuses connections. Fresh opens a new connection for each request.
 	Pooled, Fresh *http.Transport
+	streams       streamHosts
 	// Proxy is the proxy's host, or "" if there is no proxy. forwards is set if the proxy forwards plain HTTP requests
 	// instead of tunneling them.
 	Proxy    string
@@ -192,6 +193,7 @@ func (c *Routes) through(r routeKey) (*Route, *errcode.Error) {
 func (c *Routes) closeIdle() {
 	for _, t := range c.routes {
 		t.Pooled.CloseIdleConnections()
+		t.streams.closeIdle()
 	}
 }
 

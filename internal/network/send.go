@@ -1,6 +1,7 @@
 package network
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"time"
@@ -59,8 +60,14 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 	}
 	x.isHEAD.Store(r.Method == http.MethodHead)
 	auth.Repeat = false
-	response, err = RoundTrip(x.pass.Load(), transport, r)
+	pass := x.pass.Load()
+	var via http.RoundTripper = transport
+	if pass != nil && place.SchemeNamed(r.URL.Scheme).TLS && (x.mayStream || isRead(r)) { // all reads show the host's sizes
+		via = streamer{x: x, host: t.streams.get(r.URL.Host), pooled: transport}
+	}
+	response, err = RoundTrip(pass, via, r)
 	if err != nil {
+		_, x.refused = errors.AsType[refusedError](err)
 		return nil, err
 	}
 	switch response.StatusCode {

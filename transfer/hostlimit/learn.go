@@ -61,6 +61,8 @@ const (
 	Stuck
 	// Warned indicates that the host rejected requests from another node in the cluster.
 	Warned
+	// Down indicates that the host accepts no connection at all, so those that it rejected earlier showed no limit.
+	Down
 )
 
 // Event is a node's observation about a host.
@@ -118,12 +120,18 @@ func NewLearner(host Key) Learner {
 
 // Limits returns the current limits. A rate of 0 means unlimited.
 func (l *Learner) Limits() Limits {
-	own := Limits{Connections: int(math.Ceil(l.connections)), RequestRate: l.rate}
+	own := Limits{Connections: l.Requests(), RequestRate: l.rate}
 	return own.Lower(Limits{Connections: l.ceiling})
 }
 
+// Requests returns the limit on concurrent requests, regardless of how many connections the host accepts.
+func (l *Learner) Requests() int { return int(math.Ceil(l.connections)) }
+
+// HasCeiling reports whether the host is known to limit the number of connections.
+func (l *Learner) HasCeiling() bool { return l.ceiling > 0 }
+
 // Throttled reports whether rejections have lowered the limits.
-func (l *Learner) Throttled() bool { return l.rate > 0 || l.ceiling > 0 }
+func (l *Learner) Throttled() bool { return l.rate > 0 || l.HasCeiling() }
 
 // IsRefusal reports whether an outcome is known or likely to be caused by load.
 func (l *Learner) IsRefusal(o Outcome) bool {
@@ -144,6 +152,9 @@ func Learn(l Learner, e Event) Learner {
 		l.onStuck(e.Now)
 	case Warned:
 		l.onWarned(e)
+	case Down:
+		l.ceiling = 0
+		l.hold = 0
 	}
 	l.connections = min(max(l.connections, 1), MaxConnections)
 	return l

@@ -16,6 +16,8 @@ import (
 const (
 	// ServerConnections is the default cluster-wide limit on connections to a web or file server.
 	ServerConnections = 32
+	// ServerStreams is the most small requests that share those connections if the server offers HTTP/2.
+	ServerStreams = 4 * ServerConnections
 	// BucketConnections is the default per-node limit on connections to a bucket. At 100 ms per request, it allows more
 	// small files per second than two cores can copy.
 	BucketConnections = 256

@@ -164,6 +164,9 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			if e == nil {
 				recordShortcut(req, h, r)
 			}
+			if e == nil && x.Response.ProtoMajor == 2 {
+				r.Body = c.withFallback(ctx, *req, h, x, r)
+			}
 			if e != nil && errcode.IsMissing(e) && x.Resent() && h.method == http.MethodGet {
 				// The request was resent after a lost connection. If the server delivers each file only once, the first
 				// attempt may have consumed it, so report the lost connection rather than a missing file.
@@ -196,10 +199,10 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 // The error is not necessarily an *errcode.Error.
 func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (x *network.Exchange, err error) {
 	if !readsOneFile(h.method, req.Headers) {
-		return c.sendWithLogin(ctx, req, h)
+		return c.sendWithLogin(ctx, req, h, isSmallRead(req, h))
 	}
 	hostgate.RepeatForbidden(ctx, hostgate.Reading, func() (*hostgate.Pass, int) {
-		if x, err = c.sendWithLogin(ctx, req, h); err != nil {
+		if x, err = c.sendWithLogin(ctx, req, h, isSmallRead(req, h)); err != nil {
 			return nil, 0
 		}
 		switch x.Response.StatusCode {
@@ -219,11 +222,16 @@ func readsOneFile(method string, headers []place.Header) bool {
 	return method == http.MethodGet || method == http.MethodHead
 }
 
-// sendWithLogin sends a request and resends it as needed to answer authentication challenges.
-func (c *Client) sendWithLogin(ctx context.Context, req *backend.Request, h *hop) (*network.Exchange, error) {
+// sendWithLogin sends a request and resends it as needed to answer authentication challenges, or to replace its
+// connection. small allows HTTP/2.
+func (c *Client) sendWithLogin(ctx context.Context, req *backend.Request, h *hop, small bool) (*network.Exchange, error) {
 	var auth network.Auth
+	attempts := network.Attempts{SmallRead: small}
 	for {
-		x, err := c.sendOnce(ctx, req, h, &auth)
+		x, err := c.sendOnce(ctx, req, h, &auth, &attempts)
+		if err != nil && attempts.Again() {
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -236,12 +244,13 @@ func (c *Client) sendWithLogin(ctx context.Context, req *backend.Request, h *hop
 	}
 }
 
-func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, auth *network.Auth) (*network.Exchange, error) {
+func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, auth *network.Auth, attempts *network.Attempts) (*network.Exchange, error) {
 	through, err := c.routes.Reach(req.Network, h.url)
 	if err != nil {
 		return nil, err
 	}
 	x := network.NewExchange(ctx, h.url.Host, through.Proxy)
+	attempts.Begin(x)
 	x.TooSlow = func() { c.held.add(req.URL) }
 	r, err := http.NewRequestWithContext(x.Context, h.method, h.url.String()+h.typeCode, http.NoBody)
 	if err != nil {

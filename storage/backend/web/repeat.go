@@ -27,7 +27,7 @@ func (c *Client) startRace(ctx context.Context, x *network.Exchange, req *backen
 		Send: func(ctx context.Context) (_ repeated, ok bool) {
 			again := repeated{auth: auth}
 			var err error
-			if again.x, err = c.sendOnce(ctx, req, h, &again.auth); err != nil {
+			if again.x, err = c.sendOnce(ctx, req, h, &again.auth, new(network.Attempts)); err != nil {
 				return again, false
 			}
 			if ok = isGenuine(h, again.x.Response); !ok {

@@ -62,7 +62,7 @@ func (c *Client) openShortcut(ctx context.Context, req backend.Request, first ho
 	}
 	req.Validator = s.validator
 	h := s.to
-	x, err := c.sendWithLogin(ctx, &req, &h)
+	x, err := c.sendWithLogin(ctx, &req, &h, false)
 	if err != nil {
 		req.Shortcuts.CompareAndDelete(req.URL, s)
 		return nil

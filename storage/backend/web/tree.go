@@ -31,7 +31,7 @@ func Tree(readDir func(context.Context, string, func(backend.Info) error) error)
 			}
 			return err
 		},
-		Concurrency: hostlimit.ServerConnections,
+		Concurrency: hostlimit.ServerStreams, // the host limiter enforces lower limits
 		Limit:       p.limit,
 	}
 }

@@ -48,7 +48,11 @@ func (p *Pool) Concurrency() int {
 	for _, tree := range p.Trees {
 		if tree.Scheme.HasHost() {
 			stated := p.Hosts.For(hostlimit.KeyOf(tree.Root.Place))
-			limit = min(limit, cmp.Or(tree.Scheme.Connections, max(stated.Connections, hostlimit.ServerConnections))) // the host limiter enforces lower limits
+			usual := hostlimit.ServerConnections
+			if tree == p.Trees[0] && tree.Scheme.OverHTTP() && tree.Scheme.TLS { // small reads may share connections
+				usual = hostlimit.ServerStreams
+			}
+			limit = min(limit, cmp.Or(tree.Scheme.Connections, max(stated.Connections, usual))) // the host limiter enforces lower limits
 		}
 	}
 	return min(limit, cmp.Or(p.Connections, limit))

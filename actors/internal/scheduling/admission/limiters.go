@@ -14,7 +14,8 @@ import (
 // limiterCheckInterval is the minimum time between two scans of the host limiters.
 const limiterCheckInterval = 20 * time.Millisecond
 
-// limitersChanged is sent when a per-host rate limiter needs a lease or has been throttled by the server.
+// limitersChanged is sent when a per-host rate limiter needs a lease, has been throttled by the server, or allows
+// a different number of streams.
 type limitersChanged struct{}
 
 // watchLimiters waits for the given delay and then notifies the actor of the next rate limiter change.
@@ -39,8 +40,8 @@ func (s *slots) onLimitersChanged(ctx actor.Context) {
 	s.scheduleRenewal(ctx)
 	if s.scheduler.clustered {
 		s.scheduler.checkLimiters(time.Now())
-		s.admit(ctx)
 	}
+	s.admit(ctx)
 }
 
 // refreshPolicy applies the current settings and topology.

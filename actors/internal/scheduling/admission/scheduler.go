@@ -284,9 +284,13 @@ func (s *scheduler) unblockAll(now time.Time) {
 	}
 }
 
-// limit returns how many connections this node may open to a host.
+// limit returns how many connections the jobs of this node may use at a host. Those of small files may be streams.
 func (s *scheduler) limit(h *hostState, now time.Time) int {
-	return min(s.allowance(h, now).connections, s.maxPerHost(len(s.inUse)))
+	connections := s.allowance(h, now).connections
+	if h.large <= h.smallFileCredit { // a host that redirects to large files has only small responses
+		connections *= s.streamsPerConnection(h)
+	}
+	return min(connections, s.maxPerHost(len(s.inUse)))
 }
 
 // admit dequeues the jobs that may run now and returns them in scheduling order.

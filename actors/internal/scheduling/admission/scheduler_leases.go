@@ -114,7 +114,7 @@ func (s *scheduler) applyLease(l lease, now time.Time) {
 		return // nothing to release
 	}
 	next := hostLease{connections: l.connections, rate: l.rate, configured: l.configured, expires: now.Add(leaseTTL), overShare: l.overShare}
-	if len(l.overShare) > 0 && h.running > l.connections {
+	if len(l.overShare) > 0 && h.running > l.connections*s.streamsPerConnection(h) {
 		next.exceededSince = cmp.Or(h.lease.exceededSince, now)
 	}
 	if l.rate < h.lease.rate {
@@ -166,7 +166,9 @@ func (s *scheduler) demand(h *hostState, now time.Time) demand {
 	// Apply the current lease to the host's rate limiter before reporting this node's usage. Otherwise the limiter
 	// could admit more requests than the coordinator is told about.
 	enforced := s.updateLimiter(h, now)
-	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, configured: s.configuredLimits(h.name)}
+	streams := s.streamsPerConnection(h)
+	inUse := (h.connections + streams - 1) / streams
+	d := demand{host: h.name, connections: inUse, jobs: h.running + h.queued, configured: s.configuredLimits(h.name)}
 	if h.lease.expires.After(now) {
 		d.connections = max(d.connections, h.lease.connections)
 	}

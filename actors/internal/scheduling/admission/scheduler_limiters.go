@@ -16,6 +16,11 @@ func (s *scheduler) limiterUsage(host string) hostgate.Usage {
 	return s.limiters.UsageOf(hostlimit.Key(host))
 }
 
+// streamsPerConnection returns how many connections of jobs count as one connection of a lease.
+func (s *scheduler) streamsPerConnection(h *hostState) int {
+	return s.limiters.StreamsPerConnection(hostlimit.Key(h.name))
+}
+
 func isActive(gate hostgate.Usage) bool { return gate.InUse+gate.Waiting > 0 }
 
 // configuredLimits returns the limits that the user set for a host. The key may instead identify a single job, in which

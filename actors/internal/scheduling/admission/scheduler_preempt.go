@@ -162,7 +162,8 @@ func (s *scheduler) reclaim(now time.Time) (victims []*runningJob) {
 	// lease, so stop a job if the lease has been exceeded for too long.
 	for _, h := range s.inUse {
 		l := h.lease
-		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && h.running > l.connections && !s.preemptionPending(h.name, now) {
+		isOverdue := !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now)
+		if isOverdue && h.running > l.connections*s.streamsPerConnection(h) && !s.preemptionPending(h.name, now) {
 			victims = append(victims, s.pickVictim(now, func(g *runningJob) bool {
 				return g.host == h && g.interruptible() && slices.Contains(l.overShare, g.ns.name)
 			})...)

@@ -33,7 +33,7 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 		h := s.host(host)
 		gate := s.limiterUsage(host)
 		part := s.allowance(h, now)
-		share := hostlimit.Limits{Connections: s.limit(h, now), RequestRate: part.rate}
+		share := hostlimit.Limits{Connections: min(part.connections, s.limit(h, now)), RequestRate: part.rate}
 		status := statusOf(gate, s.configuredLimits(h.name), share)
 		status.Host = hostlimit.Key(host)
 		status.Waiting = s.waitingFor(node, h, gate, now)
