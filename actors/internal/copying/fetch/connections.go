@@ -39,11 +39,14 @@ func (f *fetcher) partAt(offset int64) (n int, ok bool) {
 
 // start starts a worker on a range of consecutive parts. Connections opened later may take over the end of the range,
 // so the first request covers only the beginning; otherwise the response would have to be aborted. If the source has
-// high latency, extra requests cost more than that, and the whole range is requested at once.
+// high latency, extra requests cost more than that, and the whole range is requested at once, unless the file is small.
 func (f *fetcher) start(id, first, last int, resp *backend.Response) {
 	f.shortenRun(id)
 	last = min(last, f.dispatcher.Last(id))
-	if f.share > 0 && last-first+1 >= 2*f.share && f.run.latency.Load() < int64(longLatency) {
+	switch {
+	case f.small:
+		last = first
+	case f.share > 0 && last-first+1 >= 2*f.share && f.run.latency.Load() < int64(longLatency):
 		last = first + f.share - 1
 	}
 	f.startWorker(id, f.assign(first, last), resp)
@@ -158,4 +161,5 @@ func (f *fetcher) adjust() {
 	}
 	for len(f.workers) < f.damper.limit(f.target(), time.Now()) && f.startNext() {
 	}
+	f.startHandoff()
 }

@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -28,8 +29,10 @@ const (
 type distant struct {
 	*actorstest.Source
 	roundTrip time.Duration
-	// rate is the total rate of all connections, in bytes per second.
-	rate int64
+	// rate is the total rate of all connections, in bytes per second. each, if not 0, is the limit for one of them.
+	rate, each int64
+	// largestWindow, if not 0, replaces fullWindow.
+	largestWindow int64
 
 	mu sync.Mutex // guards what follows
 	// idle has the windows of reusable connections; opened counts all connections.
@@ -85,7 +88,10 @@ func (b *distantBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.left -= int64(n)
 	own := b.source.roundTrip * time.Duration(n) / time.Duration(b.window)
-	b.window = min(b.window+int64(n), fullWindow)
+	b.window = min(b.window+int64(n), cmp.Or(b.source.largestWindow, fullWindow))
+	if each := b.source.each; each > 0 {
+		b.window = min(b.window, int64(float64(each)*b.source.roundTrip.Seconds()))
+	}
 	<-time.After(max(own, b.source.move(n)))
 	return n, err
 }

@@ -98,6 +98,8 @@ type fetcher struct {
 	// share is how many parts each connection would fetch if the work were split evenly among the maximum number of
 	// connections.
 	share int
+	// small is set if each connection starts by requesting a single part; see handoff.go.
+	small bool
 	// commits is the number of parts being stored in the background.
 	commits int
 	// uploads decides which of them are sent again.
@@ -247,6 +249,7 @@ func Fetch(run *Run, cfg Config) {
 	f.tuner = parts.NewTuner(f.connectionLimit)
 	f.dispatcher = parts.NewDispatcher(cfg.Gen.Plan, &f.Gen.Ledger)
 	f.share = f.dispatcher.Outstanding() / f.connectionLimit
+	f.small = f.isSmallAndDistant()
 	f.readStart(run.ctx)
 	defer f.direct.end()
 	if f.Readers != nil {

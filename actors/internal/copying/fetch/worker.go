@@ -68,6 +68,8 @@ type worker struct {
 	displaced atomic.Bool
 	// urgent is signaled to give the worker's current bytes precedence at the rate limiter.
 	urgent chan struct{}
+	// handoff is nil unless the worker began with a response that may be exchanged for a shorter one.
+	handoff *handoff
 }
 
 func newWorker(f *fetcher, id int, work assignment, resp *backend.Response) *worker {
@@ -85,6 +87,7 @@ func newWorker(f *fetcher, id int, work assignment, resp *backend.Response) *wor
 	from, _ := f.Gen.Plan.Part(work.part)
 	w.at.Store(max(from+work.beginning.Size, work.tail))
 	w.wanted.Store(-1)
+	w.handoff = f.newHandoff(work.part, resp)
 	return w
 }
 
@@ -101,6 +104,7 @@ func (w *worker) use(resp *backend.Response) {
 func (w *worker) work() {
 	end := finished{worker: w}
 	defer func() { w.messages <- end }()
+	defer w.handoff.abandon()
 	defer w.closeAnswer()
 	defer func() { end.cause = panics.Recovered(recover()) }()
 	end.err = w.checkStart(w.resp)
@@ -258,6 +262,9 @@ func (w *worker) fill(pw backend.PartSink, offset, size int64) (ended bool, err 
 			continue
 		case errors.Is(readErr, errStoreDue), errors.Is(readErr, ErrNotAvailable):
 			return false, nil, nil
+		case errors.Is(readErr, errHandoffDue):
+			w.finishHandoff()
+			continue
 		case errors.Is(readErr, errFlushDue):
 			if err := w.flush(pw, offset); err != nil {
 				return false, nil, err
@@ -423,6 +430,10 @@ func (r *meteredReader) Read(p []byte) (int, error) {
 		return 0, errStoreDue
 	case r.isWaitedFor():
 		return 0, errFlushDue
+	case r.handoff.isPending() && r.at.Load() == r.handoff.offset:
+		return 0, errHandoffDue
+	case r.handoff.isPending():
+		p = p[:min(int64(len(p)), r.handoff.offset-r.at.Load())]
 	}
 	wanted := r.wanted.Load() >= 0
 	r.run.AwaitSource(1)
