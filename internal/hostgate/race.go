@@ -21,6 +21,8 @@ type Repeater[T any] struct {
 	// Send sends the request again, through [Enter]. If it does not get a response that can replace the original one,
 	// it releases what it got and returns false. Calls may be concurrent.
 	Send func(ctx context.Context) (_ T, ok bool)
+	// IsFallback, if not nil, reports whether a response may be used only if the original request fails.
+	IsFallback func(T) bool
 	// Discard releases a response that is not needed.
 	Discard func(T)
 	// Abort interrupts the original request.
@@ -43,6 +45,9 @@ type Race[T any] struct {
 	ended, decided bool
 	winner         *repeat
 	response       T
+	// fallback is the first repeat whose response is a fallback. That response is held until the race ends.
+	fallback         *repeat
+	fallbackResponse T
 }
 
 type repeat struct {
@@ -83,26 +88,38 @@ func (r *Race[T]) tick() {
 	one.cancel = cancel
 	r.repeats = append(r.repeats, one)
 	r.running.Go(panics.Guard(ctx, func() {
-		if response, ok := r.Send(ctx); ok && !r.win(one, response) {
+		if response, ok := r.Send(ctx); ok && !r.offer(one, response) {
 			r.Discard(response)
 		}
 	}))
 }
 
-// win makes a repeat the winner, unless there already is one.
-func (r *Race[T]) win(one *repeat, response T) bool {
+// offer makes a repeat the winner or the fallback, unless there already is one. It reports whether it kept the response.
+func (r *Race[T]) offer(one *repeat, response T) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.decided {
+	switch {
+	case r.decided:
 		return false
+	case r.IsFallback == nil || !r.IsFallback(response):
+		r.win(one, response)
+		return true
+	case r.fallback == nil:
+		r.fallback = one
+		r.fallbackResponse = response
+		return true
 	}
+	return false
+}
+
+// win ends the race in favor of a repeat. The caller must hold r.mu.
+func (r *Race[T]) win(one *repeat, response T) {
 	r.decided = true
 	r.winner = one
 	r.response = response
 	r.first.call.latest.Store(one.call.latest.Load())
 	r.Abort(context.Canceled)
 	r.cancelLosers()
-	return true
 }
 
 // cancelLosers cancels all other repeats once there is a winner, and before that only those that were not sent.
@@ -130,5 +147,19 @@ func (r *Race[T]) Finish(succeeded bool) (response T, won bool) {
 	r.cancelLosers()
 	r.mu.Unlock()
 	r.running.Wait()
+	r.settleFallback()
 	return r.response, r.winner != nil
+}
+
+// settleFallback makes the fallback the winner if no request succeeded, and otherwise discards it.
+func (r *Race[T]) settleFallback() {
+	r.mu.Lock()
+	isNeeded := r.fallback != nil && !r.decided
+	if isNeeded {
+		r.win(r.fallback, r.fallbackResponse)
+	}
+	r.mu.Unlock()
+	if r.fallback != nil && !isNeeded {
+		r.Discard(r.fallbackResponse)
+	}
 }

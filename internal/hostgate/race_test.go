@@ -18,6 +18,8 @@ import (
 type reply struct {
 	after time.Duration
 	fails bool
+	// isFallback marks a response that is used only if the original request fails.
+	isFallback bool
 }
 
 // racer sends reads that are repeated if they are late.
@@ -54,7 +56,8 @@ func (r *racer) read(replies ...reply) (winner, sent int) {
 	defer abort(nil)
 	var race *Race[int]
 	if first.MayRepeat() {
-		race = StartRace(ctx, first, Repeater[int]{Abort: abort, Discard: func(int) {}, Send: func(ctx context.Context) (int, bool) {
+		isFallback := func(i int) bool { return replies[min(i, len(replies)-1)].isFallback }
+		race = StartRace(ctx, first, Repeater[int]{Abort: abort, IsFallback: isFallback, Discard: func(int) {}, Send: func(ctx context.Context) (int, bool) {
 			p, err := Enter(ctx, Request{})
 			if err != nil {
 				return -1, false
@@ -88,6 +91,8 @@ func TestLateRequestIsRepeated(t *testing.T) {
 		"hangs twice":                   {[]reply{{after: time.Hour}, {after: time.Hour}, {after: 50 * ms}}, 2, 3, 2050 * ms},
 		"always late":                   {[]reply{{after: time.Minute}}, 0, 3, time.Minute},
 		"the repeat fails":              {[]reply{{after: 1500 * ms}, {fails: true}}, 0, 2, 1500 * ms},
+		"the fallback is not needed":    {[]reply{{after: 1500 * ms}, {isFallback: true}}, 0, 2, 1500 * ms},
+		"the fallback is needed":        {[]reply{{after: 1500 * ms, fails: true}, {isFallback: true}}, 1, 2, 1500 * ms},
 		"the repeat used up the ticket": {[]reply{{after: 1100 * ms, fails: true}, {after: 500 * ms}}, 1, 2, 1500 * ms},
 	} {
 		t.Run(name, inBubble(func(t *testing.T) {

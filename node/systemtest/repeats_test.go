@@ -26,6 +26,10 @@ import (
 // A server that has answered 20 requests at once answers the next one after 20 s.
 func TestLateResponses(t *testing.T) {
 	toLogin := func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/login", http.StatusFound) }
+	alreadyUsed := func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("ETag", `W/"18-a"`)
+		fmt.Fprint(w, `{"error":"already used"}`)
+	}
 	for name, tt := range map[string]struct {
 		query  string
 		change func(*pb.Transfer)
@@ -42,6 +46,7 @@ func TestLateResponses(t *testing.T) {
 		"only once":              {again: respondWith(http.StatusGone), requests: 3},
 		"only once, then a page": {again: portalPage, requests: 3},
 		"only once, then login":  {again: toLogin, requests: 3},
+		"only once, then JSON":   {again: alreadyUsed, requests: 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {

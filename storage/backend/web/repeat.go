@@ -3,6 +3,7 @@ package web
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"godwit/internal/hostgate"
@@ -30,13 +31,15 @@ func (c *Client) startRace(ctx context.Context, x *network.Exchange, req *backen
 			if again.x, err = c.sendOnce(ctx, req, h, &again.auth, new(network.Attempts)); err != nil {
 				return again, false
 			}
-			if ok = isGenuine(h, again.x.Response); !ok {
+			if !isFileOrListing(again.x.Response) {
 				again.x.Discard()
+				return again, false
 			}
-			return again, ok
+			return again, true
 		},
-		Discard: func(r repeated) { r.x.Discard() },
-		Abort:   x.Cancel,
+		IsFallback: func(r repeated) bool { return mayBeMessage(req, h, r.x.Response) },
+		Discard:    func(r repeated) { r.x.Discard() },
+		Abort:      x.Cancel,
 	})
 }
 
@@ -51,14 +54,20 @@ func isRepeatable(req *backend.Request, h *hop) bool {
 	return h.url.RawQuery == "" || isSigned || !req.Validator.Empty()
 }
 
-// isGenuine reports whether the response to a repeated request can replace the original one. If a URL works only once,
-// the server may answer the second request with an error, a redirect or a message, while the first still gets the file.
-func isGenuine(h *hop, resp *http.Response) bool {
-	if resp.StatusCode != http.StatusOK {
-		return resp.StatusCode == http.StatusPartialContent || resp.StatusCode == http.StatusMultiStatus
+// isFileOrListing reports whether a response has the status of a file or a listing.
+func isFileOrListing(resp *http.Response) bool {
+	return slices.Contains([]int{http.StatusOK, http.StatusPartialContent, http.StatusMultiStatus}, resp.StatusCode)
+}
+
+// mayBeMessage reports whether the response to a repeated request may be a message instead of the file. If a URL works
+// only once, the server may say so with status 200, while the first request still gets the file. Web frameworks give
+// such messages a weak ETag.
+func mayBeMessage(req *backend.Request, h *hop, resp *http.Response) bool {
+	isListing := slices.Contains(req.Headers, acceptIndex)
+	if resp.StatusCode != http.StatusOK || isListing {
+		return false
 	}
-	hasValidator := resp.Header.Get("ETag") != "" || resp.Header.Get("Last-Modified") != ""
-	isFolder := strings.HasSuffix(h.url.Path, "/")
+	isStoredFile := strings.HasPrefix(resp.Header.Get("ETag"), `"`) || resp.Header.Get("Last-Modified") != ""
 	isPage := content.IsPage(resp.Header.Get("Content-Type")) && !strings.HasSuffix(h.url.Path, ".html")
-	return isFolder || (hasValidator && !isPage)
+	return !isStoredFile || isPage
 }
