@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	mathrand "math/rand/v2"
 	"net"
 	"strconv"
 	"strings"
@@ -83,6 +84,8 @@ type Config struct {
 	// other nodes.
 	Transport Transport
 	Dial      func(ctx context.Context, addr string) (net.Conn, error)
+	// Random returns a uniform value in [0,1) for jitter. The default uses math/rand/v2.
+	Random func() float64
 }
 
 // Transport carries gossip packets and connections.
@@ -122,6 +125,9 @@ func (c Config) withDefaults() (Config, error) {
 	c.JoinTimeout = cmp.Or(c.JoinTimeout, DefaultJoinTimeout)
 	c.Debounce = cmp.Or(c.Debounce, DefaultDebounce)
 	c.DeadRetention = cmp.Or(c.DeadRetention, DefaultDeadRetention)
+	if c.Random == nil {
+		c.Random = mathrand.Float64
+	}
 	return c, nil
 }
 

@@ -223,8 +223,8 @@ func (c *Cluster) ping(l instance) bool {
 // does not heal a partition automatically.
 func (c *Cluster) rejoin() {
 	for {
-		half := c.cfg.RejoinInterval / 2
-		_ = retry.Sleep(c.ctx, half+rand.N(2*half))
+		jittered := float64(c.cfg.RejoinInterval) * (0.5 + c.cfg.Random())
+		_ = retry.Sleep(c.ctx, time.Duration(jittered))
 		for c.ctx.Err() == nil && !c.joinAbsent() {
 			// All peers are present. Wait until a node dies, or until it is time to check whether a seed's address has
 			// changed.

@@ -108,6 +108,7 @@ func (w *world) try(name string, epoch uint64, change ...func(*cluster.Config)) 
 		return nil, err
 	}
 	cfg.Transport = transport
+	cfg.Random = w.network.Host(cfg.Name).Random
 	if listener, err := w.network.Listen(cfg.Meta.RemoteAddr); err == nil {
 		go serve(listener)
 	}

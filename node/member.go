@@ -306,6 +306,7 @@ func (m *member) startGossip(ctx context.Context, addr, contact string) (err err
 		SuspicionMult: cfg.GossipSuspicion,
 		Transport:     transport,
 		Dial:          cfg.Dialer(),
+		Random:        cfg.Jitter(),
 	})
 	return err
 }

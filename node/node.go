@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/netip"
@@ -454,7 +453,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Records: records,
 		Sealer:  n.sealer,
 		Meter:   n.metrics,
-		Random:  rand.Float64,
+		Random:  n.cfg.Jitter(),
 		Logger:  n.cfg.Logger,
 	}
 	clusterID, err := n.checkRecords(ctx)
@@ -478,6 +477,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		SyncDeleted:      n.audit.SyncDeleted,
 		Logger:           n.cfg.Logger,
 		Tracer:           n.traces.Tracer(),
+		Random:           n.cfg.Jitter(),
 		Slots:            n.cfg.Slots,
 		Links:            n.links,
 		HostRules:        n.hostRules.Load,

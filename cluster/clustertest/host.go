@@ -3,6 +3,8 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/netip"
@@ -26,13 +28,23 @@ type Host struct {
 	stop context.CancelFunc
 	// closers holds the functions that close the process's ports. It is guarded by the network's mutex.
 	closers []func() error
+	// random is guarded by the network's mutex. Each address has its own sequence, so that the order in which
+	// goroutines of different hosts run does not change it.
+	random *rand.Rand
 }
 
 // Host returns a Host for a new process on the machine with the given IP address.
 func (n *Network) Host(ip string) *Host {
-	h := &Host{network: n, ip: ip}
+	h := &Host{network: n, ip: ip, random: rand.New(rand.NewPCG(n.seed, uint64(crc32.ChecksumIEEE([]byte(ip)))))}
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	return h
+}
+
+// Random returns the host's next number in [0,1). The sequence depends only on the network's seed and the address.
+func (h *Host) Random() float64 {
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
+	return h.random.Float64()
 }
 
 // SetName assigns a host name to the given IP address.

@@ -29,6 +29,7 @@ const backlog = 1024
 // Network is a simulated network of hosts, identified by IP address. It is safe for concurrent use.
 type Network struct {
 	hits *faulttest.Counter
+	seed uint64
 
 	mu sync.Mutex
 	// changed is closed and replaced when hosts are partitioned or reconnected.
@@ -72,6 +73,7 @@ type port struct {
 // (a partition, cut, pause, packet loss or filter) never affects any traffic. t may be nil outside of tests.
 func NewNetwork(t testing.TB, seed uint64) *Network {
 	return &Network{
+		seed:    seed,
 		hits:    faulttest.For(t),
 		changed: make(chan struct{}),
 		random:  rand.New(rand.NewPCG(seed, seed)),

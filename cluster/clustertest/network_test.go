@@ -239,3 +239,16 @@ func TestPackets(t *testing.T) {
 		}
 	})
 }
+
+func TestRandomDependsOnlyOnSeedAndAddress(t *testing.T) {
+	first := func(seed uint64, ip string) float64 { return clustertest.NewNetwork(t, seed).Host(ip).Random() }
+	n := clustertest.NewNetwork(t, 1)
+	n.Host("10.0.0.2").Random()
+	got := n.Host("10.0.0.1").Random()
+	if want := first(1, "10.0.0.1"); got != want {
+		t.Errorf("after another host drew a number: %v, want %v", got, want)
+	}
+	if got == first(2, "10.0.0.1") || got == first(1, "10.0.0.2") {
+		t.Errorf("another seed or address also gives %v", got)
+	}
+}

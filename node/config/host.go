@@ -2,6 +2,7 @@ package config
 
 import (
 	"context"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 
@@ -27,6 +28,16 @@ type Host interface {
 	// Mount is called before each use of a file root, and returns the folder in which the node looks for the root's
 	// marker. It may block to simulate a hung mount, and may fail a write with EROFS.
 	Mount(root string, write bool) (folder string, err error)
+	// Random returns the next number in [0,1) of a seeded sequence.
+	Random() float64
+}
+
+// Jitter returns the source of the numbers in [0,1) by which the node varies its delays.
+func (c *Config) Jitter() func() float64 {
+	if c.Host == nil {
+		return rand.Float64
+	}
+	return c.Host.Random
 }
 
 // Listen listens for TCP connections on the node's host.
