@@ -114,11 +114,11 @@ long() {
 	many_cases -p 1 -run '^Test(ManyHistories_Long|ManyTransfers_Long|WarmSetUnchanged)$' ./actors/internal/sharding/ownership ./node/systemtest ./node/api/ui/uitest
 }
 
-# model runs 20,000 cases each against the models of a sync, a move and a feed, in virtual time.
+# model runs random cases against the models of a sync, a move and a feed, in virtual time.
 model() { many_cases -parallel 4 -v -run '^Test((Sync|Move|Feed)Model$|WaitingModel)' ./actors/syncactor; }
 
-# simulation injects 3,000 faults in virtual time.
-simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seed "$(seed)" -seeds 30; }
+# simulation injects 100 faults for each seed in virtual time.
+simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seed "$(seed)" -seeds "$(sample 6 30)"; }
 
 # seeded plants bugs, which the simulation or the property tests must find.
 seeded() { many_cases -v -run BugsAreSeen ./chaos; }
@@ -177,6 +177,9 @@ fuzzer_timed_out() { grep -q 'context deadline exceeded' "$work/fuzz.log" && ! g
 # seed prints the seed for random tests and faults. It is fixed unless the search or the user chose one, because one of
 # thousands of new cases might fail for a reason that is unrelated to the change.
 seed() { echo "${GODWIT_TEST_SEED:-1}"; }
+
+# sample prints its first argument, or in the search its second.
+sample() { if [[ ${GODWIT_TEST_SEARCH:-} == 1 ]]; then echo "$2"; else echo "$1"; fi; }
 
 run_chaos() { go run ./chaos/cmd/chaos -seed "$(seed)" "$@"; }
 

@@ -273,7 +273,7 @@ func TestMoveBugsAreSeen_Long(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), program, "-test.run", "TestMoveModel$")
 			cmd.Dir = "../actors/syncactor"
-			cmd.Env = append(cmd.Environ(), bugVariable+"="+name, "GODWIT_TEST_SEED=1")
+			cmd.Env = append(cmd.Environ(), bugVariable+"="+name, "GODWIT_TEST_SEED=1", "GODWIT_TEST_SEARCH=1")
 			out, err := cmd.CombinedOutput()
 			if !violation.Match(out) {
 				t.Fatalf("the bug was not seen: %v\n%s", err, out)

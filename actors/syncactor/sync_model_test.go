@@ -115,7 +115,7 @@ func TestSyncModelWithUnrecordedCopy(t *testing.T) {
 
 // playCases plays random cases, and returns their number.
 func playCases(t *testing.T, play func(*randomCase)) int {
-	cases := speedtest.Cases(t, 4, 100, 20_000)
+	cases := speedtest.Cases(t, 4, 100, speedtest.Sample(20_000))
 	t.Run("cases", func(t *testing.T) {
 		const groups = 4
 		seeds := slices.Collect(seedtest.Seeds(cases))

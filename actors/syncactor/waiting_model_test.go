@@ -19,14 +19,14 @@ import (
 // have its usual result.
 func TestWaitingModel(t *testing.T) {
 	t.Parallel()
-	playWaitingCases(t, speedtest.Cases(t, 12, 100, 1000), false)
+	playWaitingCases(t, speedtest.Cases(t, 12, 100, speedtest.Sample(1000)), false)
 }
 
 // TestWaitingModelWithLargeFiles does the same with a file that has a transfer of its own.
 func TestWaitingModelWithLargeFiles(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
-	playWaitingCases(t, speedtest.Cases(t, 2, 8, 200), true)
+	playWaitingCases(t, speedtest.Cases(t, 2, 8, speedtest.Sample(200)), true)
 }
 
 // A run of a move ends in an outage, and a user rewrites its large source with the same size. The transfer of that

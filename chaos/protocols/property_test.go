@@ -77,7 +77,7 @@ func (w *world) scenarioOf(path string) *scenario {
 }
 
 func TestProperty(t *testing.T) {
-	cases := speedtest.Cases(t, 8, 60, 10_000)
+	cases := speedtest.Cases(t, 8, 60, speedtest.Sample(10_000))
 	if *caseCount > 0 {
 		cases = *caseCount
 	}

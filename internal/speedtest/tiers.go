@@ -90,6 +90,15 @@ func Cases(tb testing.TB, few, integration, long int) int {
 	return few
 }
 
+// Sample returns a tenth of the repetitions of a long test, which keeps .ci/run all short. With GODWIT_TEST_SEARCH=1,
+// as in .ci/run search, it returns all of them.
+func Sample(repetitions int) int {
+	if os.Getenv("GODWIT_TEST_SEARCH") == "1" {
+		return repetitions
+	}
+	return repetitions / 10
+}
+
 // Program returns the path of a program that the test needs. It calls [Full], and [Missing] if
 // the program is not on the PATH.
 func Program(tb testing.TB, name string) string {

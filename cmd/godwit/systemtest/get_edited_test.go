@@ -60,7 +60,7 @@ func TestEditedDownloadIsRightOrFails(t *testing.T) {
 	t.Parallel()
 	body := make([]byte, 24<<20)
 	sum := fmt.Sprintf("sha256:%x", sha256.Sum256(body))
-	for seed := range seedtest.Seeds(speedtest.Cases(t, 1, 8, 200)) {
+	for seed := range seedtest.Seeds(speedtest.Cases(t, 1, 8, speedtest.Sample(200))) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 0))
