@@ -10,6 +10,7 @@ import (
 	"godwit/actors/shardactor"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/clock"
 	"godwit/transfer/hostlimit"
 )
 
@@ -60,6 +61,12 @@ func (s *System) announce(t *Topology) {
 // wakePaused tells the transfers that are waiting for a network link or a node resource that they may now be able to
 // run.
 func (s *System) wakePaused() { s.actors.Registry.Send(&message.LinksChanged{}) }
+
+// clockJumped makes all jobs check their dates again. The circuit breakers come first, or they would delay the jobs anew.
+func (s *System) clockJumped() {
+	s.actors.Slots.Send(clock.Jumped{})
+	s.actors.Registry.Send(clock.Jumped{})
+}
 
 // Alive returns once this node's actors respond, whether or not the node can reach the state store or other nodes.
 func (s *System) Alive(ctx context.Context) error {

@@ -97,7 +97,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	if err := s.spawn(); err != nil {
 		return nil, err
 	}
-	s.links.Start(s.wakePaused, s.fail)
+	s.links.Start(s.wakePaused, s.clockJumped, s.fail)
 	s.startRates()
 	if err := s.await(ctx, s.actors.Lease, &ownership.AwaitLease{}); err != nil {
 		s.shutdown()

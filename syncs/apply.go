@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/schedule"
 )
@@ -13,6 +14,8 @@ import (
 type Context struct {
 	// Now is the current time, in the time zone used for schedules.
 	Now time.Time
+	// Gaps are the times during which this process did not run.
+	Gaps clock.Gaps
 	// Random is a random number in [0, 1).
 	Random float64
 	// OwnerOf returns the node that owns id, or "".
@@ -27,6 +30,8 @@ type Context struct {
 // If it returns an error, the state is unchanged and there are no effects.
 func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	m := &machine{Sync: s, Context: c}
+	m.skipSleep()
+	m.adjustScheduleToClock(s.Updated)
 	if err := m.handle(ev); err != nil {
 		return s, nil, err
 	}
@@ -37,7 +42,7 @@ func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 		m.checkStall()
 	}
 	_, recovered := ev.(Recovered)
-	if m.persisted || recovered {
+	if m.persisted || recovered || !m.Updated.Equal(s.Updated) {
 		m.do(ReportHealth{m.health(c.Now.Location())})
 	}
 	m.setAlarm()
@@ -65,6 +70,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onRecovered(ev)
 	case Tick:
 		m.alarm = time.Time{}
+	case ClockJumped:
+		m.onClockJumped()
 	case Forgotten:
 		m.Sync = Sync{Name: m.Name, OnDemand: m.OnDemand, plans: m.plans, alarm: m.alarm}
 	case PagePlanned:
@@ -98,20 +105,6 @@ func (m *machine) onRecovered(ev Recovered) {
 	m.counted = m.tally()
 	if m.OnDemand && ev.OtherProcess {
 		m.CancelPreview(m.Updated)
-	}
-	m.adjustScheduleToClock()
-}
-
-// adjustScheduleToClock recomputes the next run time if it was set by a node whose clock is ahead. Otherwise the sync would be
-// delayed by the clock skew. As a side effect, a cron schedule may fire twice. See TestSlowerClockDoesNotDelayTheSchedule.
-func (m *machine) adjustScheduleToClock() {
-	if !m.Updated.After(m.Now.Add(plan.ClockMargin)) {
-		return
-	}
-	next := schedule.Next(m.Spec.Every, m.Spec.Cron, m.Now, m.Now)
-	if next.Before(m.NextRun) {
-		m.NextRun = next
-		m.persist()
 	}
 }
 

@@ -88,6 +88,8 @@ type (
 	Recovered struct{ OtherProcess, ByCommand bool }
 	// Tick is the timer event requested by [Wake].
 	Tick struct{}
+	// ClockJumped reports that the wall clock was set, or that the machine woke up.
+	ClockJumped struct{}
 	// Forgotten reports that the record was deleted.
 	Forgotten struct{}
 	// PagePlanned reports that the planner stored a page.
@@ -242,6 +244,7 @@ func (Remove) event()            {}
 func (BatchCalled) event()       {}
 func (Recovered) event()         {}
 func (Tick) event()              {}
+func (ClockJumped) event()       {}
 func (Forgotten) event()         {}
 func (PagePlanned) event()       {}
 func (PlanDelayed) event()       {}

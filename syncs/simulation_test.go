@@ -9,6 +9,7 @@ import (
 
 	"godwit/syncs"
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -27,6 +28,7 @@ type simulation struct {
 	// list returns the pages of a new run.
 	list    func() []page
 	now     time.Time
+	gaps    clock.Gaps
 	nodes   int
 	remotes plan.Remotes
 	disks   request.Disks
@@ -141,7 +143,7 @@ func (w *simulation) ownerOf(id string) string {
 func (w *simulation) apply(ev syncs.Event) *errcode.Error {
 	before := recorded(&w.sync)
 	seal := func(*plan.Spec) ([]byte, *errcode.Error) { return nil, nil }
-	next, effects, err := syncs.Apply(w.sync, ev, syncs.Context{Now: w.now, Random: 0.5, OwnerOf: w.ownerOf, Nodes: w.nodes, Seal: seal})
+	next, effects, err := syncs.Apply(w.sync, ev, syncs.Context{Now: w.now, Gaps: w.gaps, Random: 0.5, OwnerOf: w.ownerOf, Nodes: w.nodes, Seal: seal})
 	w.sync = next
 	w.pending = append(w.pending, effects...)
 	if err != nil && (len(effects) > 0 || !reflect.DeepEqual(before, recorded(&w.sync))) {

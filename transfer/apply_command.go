@@ -106,7 +106,7 @@ func (m *machine) onResume() *errcode.Error {
 	m.Failures = 0
 	m.Overdue = false
 	// Resuming after a process restart must not extend the retry deadline. However, reset the deadline if it passed
-	// while the process was not running, or the first failure would be fatal.
+	// while no client was running the transfer, or the first failure would be fatal.
 	if !m.held() || m.c.Now.Sub(m.FailingSince) >= m.Spec.RetryFor {
 		m.endOutage()
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/transfer/clock"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
@@ -16,7 +17,8 @@ import (
 type longRetryRun struct {
 	*testing.T
 	State
-	now time.Time
+	now  time.Time
+	gaps clock.Gaps
 }
 
 func newLongRetryRun(t *testing.T, retryFor time.Duration) *longRetryRun {
@@ -28,7 +30,7 @@ func newLongRetryRun(t *testing.T, retryFor time.Duration) *longRetryRun {
 }
 
 func (r *longRetryRun) apply(ev Event) []Effect {
-	effects, err := r.Apply(ev, Context{Now: r.now, Random: 0.5})
+	effects, err := r.Apply(ev, Context{Now: r.now, Gaps: r.gaps, Random: 0.5})
 	if err != nil {
 		r.Fatal(err)
 	}

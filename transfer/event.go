@@ -3,6 +3,7 @@ package transfer
 import (
 	"time"
 
+	"godwit/transfer/clock"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
@@ -435,6 +436,8 @@ func (RemoveFailed) event()      {}
 // randomness.
 type Context struct {
 	Now time.Time
+	// Gaps are the times during which this process did not run.
+	Gaps clock.Gaps
 	// Random is uniform in [0,1), for jitter.
 	Random float64
 	// Node is the name of the node that applies the event.

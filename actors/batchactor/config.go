@@ -63,6 +63,7 @@ func (c *Config) NewSyncer(spec *plan.Spec, rules *plan.Rules) (*syncio.Syncer, 
 		return nil, err
 	}
 	syncer.Backoff = func(failures int) time.Duration { return batch.FileBackoff(failures, c.Random()) }
+	syncer.ReadClock = c.Links.Read
 	if c.HostRules != nil {
 		syncer.SetHostRules(c.HostRules())
 	}

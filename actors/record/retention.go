@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"godwit/transfer"
+	"godwit/transfer/clock"
 )
 
 // Wall clocks can be set to any time, even the wrong year, and a timestamp may be written by one node and read by
@@ -45,11 +46,13 @@ func ExpiryAt(finished, due time.Time) *Expiry { return &Expiry{finished: finish
 // Finished returns the finish time from which the expiry was computed.
 func (e *Expiry) Finished() time.Time { return e.finished }
 
-// expiryFrom computes the expiry time for a record that is seen for the first time. A finish time in the future is
-// treated as now.
+// expiryFrom computes the expiry time for a record that is seen for the first time. A finish time in the future, or from
+// a clock that was not set, is treated as now.
 func expiryFrom(finished, now time.Time, k Retention) time.Time {
 	left := finished.Add(k.Period).Sub(now)
-	if left <= 0 {
+	if clock.WasUnset(finished, now) {
+		left = k.Period
+	} else if left <= 0 {
 		left = k.Overdue
 	}
 	return now.Add(min(left, k.Period))

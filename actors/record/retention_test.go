@@ -20,6 +20,7 @@ func TestShelf(t *testing.T) {
 		"read by a clock 5 years ahead":       {5 * year, week, OverdueGrace},
 		"read by a clock 5 years ahead, soon": {5 * year, time.Hour, time.Hour},
 		"written by a clock 5 years ahead":    {-5 * year, week, week},
+		"written before the clock was set":    {50 * year, week, week},
 		"written by a clock an hour ahead":    {-time.Hour, week, week},
 	} {
 		// Strip the monotonic reading, as a record does.

@@ -11,6 +11,7 @@ import (
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/record"
 	"godwit/actors/transferactor"
+	"godwit/transfer/clock"
 )
 
 // A shard supervises the actors of its records. It activates an actor when there is something to do, and passivates
@@ -94,6 +95,8 @@ func (s *shard) receiveLifecycle(ctx actor.Context) bool {
 		s.scope = s.cfg.NewScope()
 	case *message.LinksChanged:
 		s.onLinksChanged(ctx)
+	case clock.Jumped:
+		s.onClockJumped(ctx, msg)
 	case *message.KeysChanged:
 		s.forgetShown()
 		s.readUnreadable(ctx)

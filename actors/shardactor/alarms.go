@@ -68,7 +68,9 @@ func (s *shard) untilWake(t *transferRow) (time.Duration, bool) {
 	if t.entry.WakeAt().IsZero() || !t.isUsable() {
 		return 0, false
 	}
-	return max(t.entry.WakeAt().Sub(s.cfg.Links.Now()), 0), true
+	// A backoff ends on whichever clock is first, so that neither sleep nor a step back lengthens it.
+	at, now := t.entry.WakeAt(), s.cfg.Links.Now()
+	return max(min(at.Sub(now), at.Round(0).Sub(now)), 0), true
 }
 
 // scheduleWake sets the alarm for a transfer.
@@ -131,7 +133,6 @@ func (s *shard) endWake(ctx actor.Context, t *transferRow) {
 func (s *shard) onLinksChanged(ctx actor.Context) {
 	for _, t := range s.transfers {
 		if t.entry.Waits && t.isUsable() {
-			s.scheduleWake(ctx, t) // the wall clock may have changed
 			s.wake(ctx, t)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/transfer"
+	"godwit/transfer/clock"
 )
 
 // registry runs this node's shards. It holds the state that spans shards: the sort orders for listings, and which
@@ -150,7 +151,7 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.onLeaseLost(ctx)
 	case *ownership.LeaseRegained:
 		r.onLeaseRegained(ctx, msg)
-	case *message.LinksChanged, *message.KeysChanged:
+	case *message.LinksChanged, *message.KeysChanged, clock.Jumped:
 		r.tellShards(ctx, msg)
 	case *Leave:
 		r.onLeave(ctx)

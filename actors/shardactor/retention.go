@@ -154,7 +154,7 @@ func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (found []*
 		case t != nil:
 			due = t.due(now, s.cfg.Entities.Retention)
 		}
-		overdue := due.Before(now) || (crowded && now.Sub(e.Finished()) > s.cfg.Entities.Retention.Period)
+		overdue := due.Before(now) || (crowded && e.EndedBefore(now.Add(-s.cfg.Entities.Retention.Period)))
 		if overdue && e.IsKept() {
 			overdue = false
 			due = now.Add(s.cfg.Entities.Retention.Period) // it is checked again then

@@ -17,6 +17,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 )
 
@@ -107,7 +108,8 @@ func (a *syncActor) OnStop(ctx actor.Context) {
 
 // apply applies an event and queues its effects.
 func (a *syncActor) apply(ev syncs.Event) *errcode.Error {
-	c := syncs.Context{Now: time.Now(), Random: a.cfg.Random(), OwnerOf: a.cfg.OwnerOf, Nodes: a.cfg.Nodes(), Seal: a.seal}
+	now, gaps := a.cfg.Links.Read()
+	c := syncs.Context{Now: now, Gaps: gaps, Random: a.cfg.Random(), OwnerOf: a.cfg.OwnerOf, Nodes: a.cfg.Nodes(), Seal: a.seal}
 	lists := a.sync.LongLists()
 	next, effects, err := syncs.Apply(a.sync, ev, c)
 	a.sync = next
@@ -257,6 +259,10 @@ func (a *syncActor) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case syncs.Event:
 		a.report(msg)
+	case clock.Jumped:
+		if !a.lists.reading { // otherwise Recovered follows
+			a.report(syncs.ClockJumped{})
+		}
 	case listsRead:
 		a.onListsRead(ctx, msg)
 	case listsChanged:
@@ -303,7 +309,7 @@ func (a *syncActor) Execute(ctx actor.Context, effect any) {
 	case syncs.Wake:
 		entity.StopTimers(a.timer)
 		if !e.At.IsZero() {
-			a.timer = a.Later(ctx, time.Until(e.At), syncs.Tick{})
+			a.timer = a.Later(ctx, e.At.Sub(a.cfg.Links.Now()), syncs.Tick{})
 		}
 	case syncs.Forgotten:
 		a.report(e)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,10 +42,8 @@ type Bubble struct {
 	Hook func(storagetest.Call) storagetest.Fault
 	// Config adjusts a node's configuration for the test.
 	Config func(*actors.Config)
-	// clock returns the time used for network link schedules. If it is nil, virtual time is used.
-	clock func() time.Time
-	Meter *meter
-	log   *errorLog
+	Meter  *meter
+	log    *errorLog
 	// Lives is the number of times the node has been started.
 	Lives int
 }
@@ -95,6 +94,19 @@ func (b *Bubble) Node() *actors.System {
 func RareRenewals(c *actors.Config) {
 	c.LeaseRenewal = 10 * time.Minute
 	c.LeaseTimeout = time.Hour
+}
+
+// WithClock gives the nodes a wall clock that the returned function moves, while their timers stay as they are. Call it
+// after setting Config.
+func (b *Bubble) WithClock() (step func(time.Duration)) {
+	var ahead atomic.Int64
+	configure := b.Config
+	b.Config = func(c *actors.Config) {
+		c.Links = actors.NewLinks()
+		c.Links.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		configure(c)
+	}
+	return func(d time.Duration) { ahead.Add(int64(d)) }
 }
 
 // TryNode is like Node, but returns an error if the node fails to start.

@@ -1,9 +1,9 @@
 package systemtest
 
 import (
+	"cmp"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,10 +25,7 @@ func (b *Bubble) withLink(l link.Link, timetable string) func() *admission.Links
 	var links *admission.Links
 	b.Config = func(c *actors.Config) {
 		RareRenewals(c)
-		links = admission.NewLinks()
-		if b.clock != nil {
-			links.Now = b.clock
-		}
+		links = cmp.Or(c.Links, admission.NewLinks())
 		if timetable != "" {
 			b.SetLink(links, l, timetable)
 		}
@@ -227,8 +224,6 @@ func TestClockJumps(t *testing.T) {
 		for id, after := range map[string]time.Duration{"start": tt.start, "link": tt.link} {
 			t.Run(name+"/"+id, func(t *testing.T) {
 				InBubble(t, 1, func(b *Bubble) { // from midnight
-					var ahead atomic.Int64
-					b.clock = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 					timetable := "00:00,0 02:00,off"
 					start := time.Time{}
 					if id == "start" {
@@ -236,10 +231,11 @@ func TestClockJumps(t *testing.T) {
 						start = time.Now().Add(2 * time.Hour)
 					}
 					b.withLink(link.Link{}, timetable)
+					step := b.WithClock()
 					sys := b.Node()
 					b.Create(sys, b.Spec(id, func(s *request.Spec) { s.Start = start }), true)
 					Settle(30 * time.Minute)
-					ahead.Store(int64(tt.jump))
+					step(tt.jump)
 					Settle(after - time.Second)
 					if after != soon {
 						b.Want(sys, id, transfer.PhasePaused)

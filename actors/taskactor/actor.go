@@ -15,6 +15,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
 )
@@ -233,6 +234,11 @@ func (t *taskActor) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *taskDue:
 		t.report(task.Due{})
+	case clock.Jumped:
+		if !t.state.NotBefore.IsZero() {
+			t.state.NotBefore = record.MonotonicWait(t.state.NotBefore.Round(0), t.state.Updated, time.Now())
+			t.report(task.Due{})
+		}
 	case *permit:
 		t.onPermit(msg)
 	case *deliveryOutcome:

@@ -1,8 +1,6 @@
 package transferactor
 
 import (
-	"time"
-
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/message"
@@ -111,7 +109,8 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 
 // apply passes an event to the state machine and queues the resulting effects. Every phase change goes through apply.
 func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
-	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
+	now, gaps := t.cfg.Links.Read()
+	c := transfer.Context{Now: now, Gaps: gaps, Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	storedBytes := t.state.Gen.Ledger.Bytes()
 	before := t.state
 	effects, err := t.state.Apply(ev, c)

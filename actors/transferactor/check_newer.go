@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/scheduling/admission"
 	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/storage/filecompare"
@@ -25,6 +26,7 @@ import (
 type newerCheck struct {
 	submission evidence.Submission
 	stores     ends.Stores
+	clock      *admission.Clock
 	spec       request.Spec
 	// at is the file that the transfer writes. replaces is set if an existing file would be overwritten.
 	at       backend.Location
@@ -43,6 +45,7 @@ func (t *transferActor) newerCheck() *newerCheck {
 		return nil
 	}
 	n := &newerCheck{submission: s.Submission(), stores: t.cfg.Stores, spec: s.Spec, tokens: s.ResultTokens(), replaceable: s.Replaceable}
+	n.clock = &t.cfg.Links.Clock
 	n.at, n.replaces = t.writtenFile()
 	return n
 }
@@ -138,7 +141,7 @@ func (n *newerCheck) move(ctx context.Context, src filemove.File, renames bool) 
 	switch {
 	case err != nil:
 		return n.ifTemporary(err)
-	case filecompare.IsWrittenAfter(n.submission, src.At, filecompare.Dated(&source)):
+	case filecompare.IsWrittenAfter(n.submission.ForSource(n.clock.Read()), src.At, filecompare.Dated(&source)):
 		return errNewerSource
 	case !renames:
 		return nil

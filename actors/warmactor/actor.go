@@ -16,6 +16,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/warm"
 )
@@ -154,6 +155,8 @@ func (a *warmActor) OnResult(ctx actor.Context, msg any) {
 	case stopFailed:
 		a.Refuse(ctx, backend.AsError(msg.err))
 		a.Reload(ctx)
+	case clock.Jumped:
+		a.report(ctx, warm.Tick{})
 	case warm.Event:
 		a.report(ctx, msg)
 	default:

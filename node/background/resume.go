@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"godwit/node"
+	"godwit/transfer/clock"
 )
 
 // failureShown is how long a ticket whose shell command failed is kept, so that the user can see the failure. A group's
@@ -31,7 +32,7 @@ func (t *Ticket) Expired() bool {
 	if t.Group != nil {
 		shown = groupFailureShown
 	}
-	return t.Owner == Failed && time.Since(t.Since) > shown
+	return t.Owner == Failed && time.Since(t.Since) > shown && !clock.WasUnset(t.Since, time.Now())
 }
 
 // Resumable reports whether this process may automatically resume an idle ticket, for example after a crash or reboot.

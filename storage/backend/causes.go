@@ -39,9 +39,11 @@ var ErrUnfinished = errors.New("blob is the target of an unfinished copy")
 // also reports it for missing objects to callers that may not list their bucket.
 var ErrNotPermitted = errors.New("operation not permitted with these credentials")
 
-// ErrLapsed is a cause of storage.ErrDenied: the credentials have expired, their source has stopped working, or the
-// clock is wrong.
+// ErrLapsed is a cause of storage.ErrDenied: the credentials have expired, or their source has stopped working.
 var ErrLapsed = errors.New("credentials expired")
+
+// ErrWrongClock is a cause of storage.ErrDenied: this machine's clock differs too much from the server's.
+var ErrWrongClock = errors.New("system clock is wrong")
 
 // ErrMaybeLapsed is a cause of storage.ErrDenied. It is used instead of [ErrLapsed] when the credentials may be either
 // expired or wrong, because the error is ambiguous and this process has never used them successfully.

@@ -49,6 +49,9 @@ func StoreError(err error) *errcode.Error {
 		if errors.Is(err, ErrMaybeLapsed) {
 			e.Reason = errcode.MaybeLapsed
 		}
+		if errors.Is(err, ErrWrongClock) {
+			e.Reason = errcode.WrongClock
+		}
 		if errors.Is(err, ErrLapsed) {
 			e.Reason = errcode.Lapsed
 			if !errcode.HasAdvice(e.Message) { // the code's default hint is about permissions

@@ -6,17 +6,22 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"time"
 
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/storage/filemove"
 	"godwit/syncs/filetree"
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/content"
 )
 
 // pair holds a run's source and destination folders and its settings.
 type pair struct {
+	// ReadClock returns the current time and the gaps of this process. It may be replaced before the Syncer is used.
+	ReadClock func() (time.Time, clock.Gaps)
+
 	spec                *plan.Spec
 	rules               *plan.Rules
 	policy              policy

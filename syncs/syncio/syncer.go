@@ -12,6 +12,7 @@ import (
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 )
@@ -67,6 +68,7 @@ func New(backends *backend.Resolver, spec *plan.Spec, rules *plan.Rules) (*Synce
 	from.Network.FirstByteTimeout = cmp.Or(from.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	to.Network.FirstByteTimeout = cmp.Or(to.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	s := &Syncer{pair: &pair{spec: spec, rules: rules, policy: policyOf(rules), header: http.Header{}}, systemMounts: systemMounts}
+	s.ReadClock = func() (time.Time, clock.Gaps) { return time.Now(), nil }
 	for _, h := range t.ObjectHeaders {
 		s.header.Add(h.Name, h.Value)
 	}

@@ -14,11 +14,13 @@ const (
 	InTheWay Reason = "make room"
 	// Misnamed indicates that a file's name is not valid on one side of a sync.
 	Misnamed Reason = "name"
-	// Lapsed indicates that a store rejects requests until the credentials are renewed or the clock is corrected.
+	// Lapsed indicates that a store rejects requests until the credentials are renewed.
 	Lapsed Reason = "renew login"
 	// MaybeLapsed is like Lapsed, but the credentials may be wrong rather than expired. The backend cannot tell the
 	// difference after a restart, so the job's retry policy decides; see [RetryPolicy.Underway].
 	MaybeLapsed Reason = "check login"
+	// WrongClock indicates that a store rejects requests until this machine's clock is corrected.
+	WrongClock Reason = "set clock"
 	// NoRoute indicates that a host is unreachable although this machine has a network, for example because the router
 	// lost its uplink.
 	NoRoute Reason = "find route"
@@ -72,8 +74,8 @@ const (
 	RecordUnreadable Reason = "record unreadable"
 )
 
-// ConcernsLogin reports whether the reason is [Lapsed] or [MaybeLapsed].
-func (r Reason) ConcernsLogin() bool { return r == Lapsed || r == MaybeLapsed }
+// ConcernsLogin reports whether the reason is [Lapsed], [MaybeLapsed] or [WrongClock].
+func (r Reason) ConcernsLogin() bool { return r == Lapsed || r == MaybeLapsed || r == WrongClock }
 
 // ConcernsRecord reports whether the reason is [RecordUnserved] or [RecordUnreadable].
 func (r Reason) ConcernsRecord() bool { return r == RecordUnserved || r == RecordUnreadable }

@@ -86,6 +86,12 @@ func LongestPause(away time.Duration) time.Duration {
 	return LaterPause
 }
 
+// EndsOnWaking reports whether a job that waits until retryAt tries at once after the wall clock jumped. A longer delay
+// than that of an outage has another cause, which sleep does not remove.
+func EndsOnWaking(retryAt, now time.Time) bool {
+	return !retryAt.IsZero() && retryAt.Round(0).Sub(now) <= LaterPause
+}
+
 // usualTime returns the expected total delay for the given number of retries with the regular backoff.
 func usualTime(retries int) (total time.Duration) {
 	for n := range retries {
@@ -103,8 +109,11 @@ func (p RetryPolicy) Outlasts(err *Error) bool {
 }
 
 // Accepts reports whether a new job should be accepted despite err, and retried for the period p.For. It returns false
-// for expired credentials, because the user is still present and can log in again.
-func (p RetryPolicy) Accepts(err *Error) bool { return p.Outlasts(err) && !err.Reason.ConcernsLogin() }
+// for expired credentials, because the user is still present and can log in again. A clock is usually corrected
+// without a user.
+func (p RetryPolicy) Accepts(err *Error) bool {
+	return p.Outlasts(err) && (!err.Reason.ConcernsLogin() || err.Reason == WrongClock)
+}
 
 // IsOutage reports whether the error could be caused by a network failure, a captive portal, an unavailable server, a
 // missing disk or expired credentials. Rejected logins are excluded, because retrying can lock the account. Unknown

@@ -42,6 +42,10 @@ func TestRetryPolicyNext(t *testing.T) {
 
 func TestNewWorkNeedsALogin(t *testing.T) {
 	longRetry := RetryPolicy{For: time.Hour}
+	wrongClock := &Error{Code: StoreDenied, Reason: WrongClock}
+	if !longRetry.Accepts(wrongClock) || (RetryPolicy{Retries: 10}).Accepts(wrongClock) {
+		t.Error("only a job with a retry period must wait for a correct clock")
+	}
 	if longRetry.Accepts(&Error{Code: StoreDenied, Reason: Lapsed}) {
 		t.Error("new work is accepted with expired keys")
 	}

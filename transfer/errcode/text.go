@@ -35,7 +35,7 @@ func (e *Error) Operation() string {
 func FromStored(stored Error) *Error {
 	e := stored
 	switch reason := Reason(stored.Op); reason {
-	case AtSource, PathTaken, InTheWay, Misnamed, Lapsed, MaybeLapsed, NoRoute, Unproved, PasswordRefused, AtJumpHost, UnknownHost:
+	case AtSource, PathTaken, InTheWay, Misnamed, Lapsed, MaybeLapsed, WrongClock, NoRoute, Unproved, PasswordRefused, AtJumpHost, UnknownHost:
 		e.Op = ""
 		e.Reason = reason
 	}

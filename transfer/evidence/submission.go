@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"godwit/transfer/clock"
 	"godwit/transfer/content"
 )
 
@@ -40,6 +41,16 @@ func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submis
 	if !o.Delayed && o.MayBeDelayed(retryFor) && now.Sub(o.Time) > presumeAfter {
 		o.Delayed = true
 		o.presumed = true
+	}
+	return o
+}
+
+// ForSource returns the Submission to use when deciding whether a job may move a source file. If the clock was not set
+// at submission, it assumes the latest possible time, since a file that is moved is not lost. The destination gets no
+// such benefit of the doubt: a file there is replaced or deleted only if it is known to be older.
+func (o Submission) ForSource(now time.Time, gaps clock.Gaps) Submission {
+	if clock.WasUnset(o.Time, now) {
+		o.Time = o.Time.Round(0).Add(gaps.Missed(o.Time, o.Time, now))
 	}
 	return o
 }

@@ -45,6 +45,21 @@ func (b Budget) Bounds(now time.Time) (start, end time.Time) {
 	return start, b.periodStart(now, month+1)
 }
 
+// Current returns the bounds of the period that is charged at time now. If the clock was set back, that remains the
+// most recent period of u, so that the step grants no second budget. The exception is a return from a leap forward,
+// which would otherwise block the link until the mistaken date.
+func (b Budget) Current(u Usage, now time.Time) (start, end time.Time) {
+	start, end = b.Bounds(now)
+	if len(u) == 0 || u[0].Start.Before(end) {
+		return start, end
+	}
+	returned := u[0].Start.After(end) && slices.ContainsFunc(u, func(p PeriodUsage) bool { return p.Start.Before(end) })
+	if returned {
+		return start, end
+	}
+	return b.Bounds(u[0].Start.In(now.Location()))
+}
+
 // periodStart returns the start of the budget period that begins in the given month of the current year.
 func (b Budget) periodStart(now time.Time, month time.Month) time.Time {
 	first := time.Date(now.Year(), month, 1, 0, 0, 0, 0, time.UTC)

@@ -81,7 +81,7 @@ const (
 // Decide returns whether a transfer may use the link now.
 func (l *Link) Decide(q Query) Decision {
 	now := q.Now.In(l.Location)
-	start, end := l.Budget.Bounds(now)
+	start, end := l.Budget.Current(q.Usage, now)
 	used := q.Usage.Bytes(start)
 	opened := q.OpenUntil.After(now)
 	switch {
@@ -120,7 +120,7 @@ func OnMeteredConnection() Decision {
 // pace delays transfers while the budget is being consumed ahead of schedule.
 func (l *Link) pace(now, start, end time.Time, used float64) Decision {
 	period := end.Sub(start)
-	if used <= float64(now.Sub(start))/float64(period)+pauseAhead {
+	if used <= float64(max(now.Sub(start), 0))/float64(period)+pauseAhead {
 		return Decision{}
 	}
 	until := start.Add(time.Duration((used - resumeAhead) * float64(period))).Truncate(time.Second).Add(time.Second)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 )
 
@@ -321,7 +322,7 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 
 // expired reports whether the message is expired at the given time.
 func (m *machine) expired(at time.Time) bool {
-	return !m.Spec.Expires.IsZero() && !at.Before(m.Spec.Expires)
+	return !m.Spec.Expires.IsZero() && !at.Before(m.Spec.Expires) && !clock.WasUnset(m.Spec.Expires, at)
 }
 
 // expiredError returns the error for an expired task.

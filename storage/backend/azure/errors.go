@@ -69,7 +69,7 @@ func meaningOf(code string, req *http.Request, header http.Header) meaning {
 		return meaning{storage.ErrDenied, backend.ErrLapsed, "SAS expired on " + end.Format(time.DateTime) + " UTC; create a new SAS"}
 	}
 	if code == "AuthenticationFailed" && objstore.ClockDiffers(header, maxSkew) {
-		return meaning{storage.ErrDenied, backend.ErrLapsed, "clock skew between this machine and Azure is too large; correct the system clock"}
+		return meaning{storage.ErrDenied, backend.ErrWrongClock, "clock skew between this machine and Azure is too large; correct the system clock"}
 	}
 	switch code {
 	case "ContainerNotFound", "ContainerBeingDeleted":

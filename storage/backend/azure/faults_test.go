@@ -186,8 +186,8 @@ func TestDenialsThatMayPass(t *testing.T) {
 	}{
 		{"AuthorizationFailure", 0, errcode.MaybeLapsed, errcode.Lapsed},
 		{"AuthorizationSourceIPMismatch", 0, errcode.MaybeLapsed, errcode.Lapsed},
-		{"AuthenticationFailed", 16 * time.Minute, errcode.Lapsed, errcode.Lapsed},
-		{"AuthenticationFailed", -16 * time.Minute, errcode.Lapsed, errcode.Lapsed},
+		{"AuthenticationFailed", 16 * time.Minute, errcode.WrongClock, errcode.WrongClock},
+		{"AuthenticationFailed", -16 * time.Minute, errcode.WrongClock, errcode.WrongClock},
 		{"AuthenticationFailed", 0, "", ""},
 		{"AuthenticationFailed", 5 * time.Minute, "", ""},
 		{"AuthorizationPermissionMismatch", 0, "", ""},

@@ -111,7 +111,7 @@ func (r *request) refused(e *responseError, header http.Header) error {
 	case network.IsTemporaryStatus(e.status), e.status == http.StatusConflict, e.status == http.StatusGone:
 		return r.interrupted(objstore.WithPause(because(backend.ErrBusy), e.status, header))
 	case e.status == http.StatusUnauthorized && r.sentToken != "" && objstore.ClockDiffers(header, maxSkew):
-		return r.fail(storage.ErrDenied, fmt.Errorf("%w; correct the system clock", because(backend.ErrLapsed)))
+		return r.fail(storage.ErrDenied, fmt.Errorf("%w; correct the system clock", because(backend.ErrWrongClock)))
 	case e.status == http.StatusUnauthorized:
 		return r.fail(storage.ErrDenied, fmt.Errorf("credentials are missing, invalid or expired: %w", e))
 	case e.mentions("requester pays"):

@@ -215,7 +215,9 @@ func (e *ResponseError) Is(target error) bool {
 	case backend.ErrNotPermitted:
 		return e.Code == codeAccessDenied || lockedCodes[e.Code]
 	case backend.ErrLapsed:
-		return strings.HasPrefix(e.Code, aws.CodeExpired) || e.Code == codeClockSkew
+		return strings.HasPrefix(e.Code, aws.CodeExpired)
+	case backend.ErrWrongClock:
+		return e.Code == codeClockSkew
 	case backend.ErrArchived:
 		return e.Code == "InvalidObjectState"
 	case backend.ErrKeyUnusable:

@@ -34,7 +34,7 @@ func TestFailSaysNothingSecret(t *testing.T) {
 func TestClockSkewIsNamed(t *testing.T) {
 	_, x := newExchange(context.Background(), "bucket")
 	err := x.fail("put", "k", kindWrite, minio.ErrorResponse{StatusCode: 403, Code: "RequestTimeTooSkewed"})
-	if !errors.Is(err, storage.ErrDenied) || !strings.Contains(err.Error(), "clock") {
+	if !errors.Is(err, storage.ErrDenied) || !errors.Is(err, backend.ErrWrongClock) || !strings.Contains(err.Error(), "clock") {
 		t.Errorf("got %v", err)
 	}
 }

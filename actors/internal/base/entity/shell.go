@@ -15,6 +15,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 )
 
@@ -25,7 +26,7 @@ type Logic interface {
 	Load(ctx actor.Context, body []byte) error
 	// OnRequest handles a request. Unless it returns an error, it must respond, now or later.
 	OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error
-	// OnResult handles the result of a goroutine or a timer.
+	// OnResult handles the result of a goroutine or a timer, or [clock.Jumped].
 	OnResult(ctx actor.Context, msg any)
 	// Execute starts the next queued effect.
 	Execute(ctx actor.Context, effect any)
@@ -142,6 +143,10 @@ func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 
 // OnRequest implements owner.Logic.
 func (e ownerLogic) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
+	if _, jumped := request.(clock.Jumped); jumped {
+		e.OnResult(ctx, request)
+		return
+	}
 	e.Dispatch(ctx, request, sender)
 }
 

@@ -19,8 +19,7 @@ type LinksConfig struct {
 
 // Links holds the network links of a node, initially without limits. It is safe for concurrent use.
 type Links struct {
-	// Now returns the wall clock time. Tests may replace it before the links are used.
-	Now func() time.Time
+	Clock
 	// Metered reports whether the operating system marks the network connection as metered. It must be set, if at
 	// all, before the links are used, and is called only for transfers that depend on the result.
 	Metered func() bool
@@ -34,7 +33,7 @@ type Links struct {
 
 // NewLinks returns a Links with no limits.
 func NewLinks() *Links {
-	return &Links{Now: time.Now, syncNow: make(chan struct{}, 1), totals: totalRates{byName: map[string]*totalRate{}}}
+	return &Links{Clock: Clock{Now: time.Now}, syncNow: make(chan struct{}, 1), totals: totalRates{byName: map[string]*totalRate{}}}
 }
 
 // Notify sets the function that is called when waiting transfers may be able to run.

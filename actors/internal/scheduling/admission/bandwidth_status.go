@@ -32,7 +32,7 @@ func (l *Links) List() []LinkStatus {
 
 func (p *linkState) status(now time.Time) LinkStatus {
 	usage, open := p.account.usage()
-	start, end := p.Budget.Bounds(now.In(p.Location))
+	start, end := p.Budget.Current(usage, now.In(p.Location))
 	return LinkStatus{
 		Link:     p.Link,
 		Now:      p.RatesAt(now, open.After(now)),

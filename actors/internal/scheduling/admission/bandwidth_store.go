@@ -29,7 +29,6 @@ const (
 func (l *Links) SyncAccounts(ctx context.Context, store LinkStore, log *slog.Logger) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	clock := l.readClocks()
 	for {
 		select {
 		case <-timer.C:
@@ -43,7 +42,6 @@ func (l *Links) SyncAccounts(ctx context.Context, store LinkStore, log *slog.Log
 			wait = retryDelay
 		}
 		timer.Reset(wait)
-		clock = l.checkClock(clock)
 	}
 }
 
@@ -72,9 +70,10 @@ func (l *Links) syncAll(ctx context.Context, store LinkStore, last bool) error {
 }
 
 func (p *linkState) syncAccount(ctx context.Context, store LinkStore, last bool) (changed bool, err error) {
-	start, _ := p.Budget.Bounds(p.now().In(p.Location))
+	now := p.now().In(p.Location)
 	var taken int64
 	shared, err := store.ChangeLink(ctx, p.Name, func(s link.Shared) (link.Shared, bool) {
+		start, _ := p.Budget.Current(s.Usage, now)
 		taken = 0
 		if p.Budget.Limited() {
 			taken = p.account.adjustment(p.Budget, start, s.Usage.Bytes(start), last)
@@ -88,21 +87,6 @@ func (p *linkState) syncAccount(ctx context.Context, store LinkStore, last bool)
 		return false, err
 	}
 	return p.account.update(taken, shared), nil
-}
-
-// clockReading is a reading of the wall clock and of the monotonic clock.
-type clockReading struct{ wall, monotonic time.Time }
-
-func (l *Links) readClocks() clockReading { return clockReading{l.Now().Round(0), time.Now()} }
-
-// checkClock makes all transfers recheck their links if the wall clock was changed or the machine
-// was suspended since the last reading. The transfers' timers do not detect either event.
-func (l *Links) checkClock(since clockReading) clockReading {
-	now := l.readClocks()
-	if shift := now.wall.Sub(since.wall) - now.monotonic.Sub(since.monotonic); shift.Abs() > time.Second {
-		l.Recheck()
-	}
-	return now
 }
 
 // Open manually allows transfers over a network link on all nodes for the given period.

@@ -110,6 +110,14 @@ func (bs *breakers) close(key breakerKey, now time.Time) {
 	delete(bs.byKey, key)
 }
 
+// probeAtOnce makes a probe of each host due, because a machine that wakes up may be on another network. The ages of
+// the breakers need no correction, since they are measured on the monotonic clock.
+func (bs *breakers) probeAtOnce() {
+	for _, b := range bs.byKey {
+		b.lastProbe = b.since
+	}
+}
+
 // get returns the breaker for key, creating it if necessary.
 func (bs *breakers) get(key breakerKey, now time.Time) *breaker {
 	if now.Sub(bs.swept) > errcode.LaterPause {

@@ -11,6 +11,7 @@ import (
 	"godwit/cluster/placement"
 	"godwit/internal/hostgate"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
@@ -293,6 +294,8 @@ func (s *slots) Receive(ctx actor.Context) {
 		if msg.record(time.Now()) {
 			ctx.Send(msg.suspect.ReplyTo, &Broken{ID: msg.suspect.ID})
 		}
+	case clock.Jumped:
+		s.scheduler.breakers.probeAtOnce()
 	case *slotDue:
 		s.admit(ctx)
 	case *Progress:

@@ -34,8 +34,8 @@ type Links struct {
 }
 
 // Start enforces the link limits until Stop is called. It calls changed when transfers waiting for a link may be able
-// to run, and fail if the node cannot continue.
-func (l *Links) Start(changed func(), fail func(error)) {
+// to run, jumped after the wall clock jumped, and fail if the node cannot continue.
+func (l *Links) Start(changed, jumped func(), fail func(error)) {
 	l.Limits.Notify(changed)
 	if !l.Alone {
 		l.Limits.Share(admission.LinkSharing{Nodes: l.Router.Serving, Ask: l.requestBandwidth})
@@ -51,6 +51,7 @@ func (l *Links) Start(changed func(), fail func(error)) {
 		e.Log(l.Logger, "goroutine panicked")
 		fail(backend.AsError(e))
 	})
+	panics.Go(ctx, func() { l.Limits.Watch(ctx, jumped) })
 	panics.Go(ctx, func() {
 		defer close(ended)
 		l.Limits.SyncAccounts(ctx, l.Records, l.Logger)

@@ -7,6 +7,7 @@ import (
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
 	"godwit/transfer"
+	"godwit/transfer/clock"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -179,6 +180,11 @@ func (e *Entry) Finished() time.Time { return timeOf(e.finished) }
 // acknowledged it.
 func (e *Entry) IsKept() bool {
 	return !e.acknowledged && request.HasLabel(e.common.Value().labels, request.KeepLabel, "true") && time.Since(e.Finished()) < request.MaxKeep
+}
+
+// EndedBefore reports whether the transfer is known to have finished before t.
+func (e *Entry) EndedBefore(t time.Time) bool {
+	return e.finished != 0 && e.Finished().Before(t) && !clock.WasUnset(e.Finished(), t)
 }
 
 // NotBefore returns the earliest time at which a queued transfer may run, or the zero time if it may run immediately.

@@ -137,7 +137,7 @@ func (x *Index) EndedBefore(shard int, t time.Time) (ids []string) {
 		return nil
 	}
 	for _, e := range x.unpacked(shard).entries {
-		if e.finished != 0 && e.Finished().Before(t) && !e.IsKept() {
+		if e.EndedBefore(t) && !e.IsKept() {
 			ids = append(ids, e.ID)
 		}
 	}
