@@ -61,11 +61,13 @@ func TestAttentionDeadlineCountsTimeAwake(t *testing.T) {
 	r.Updated = r.now
 	(&machine{State: &r.State, c: Context{Now: r.now}}).askForAttention(&errcode.Error{Code: errcode.Status, Status: 403})
 	r.step(24 * time.Hour)
-	if r.apply(Woken{}); r.Phase != PhasePaused || !r.WakeAt().Equal(r.now.Add(time.Hour)) {
+	r.apply(Woken{})
+	if r.Phase != PhasePaused || !r.WakeAt().Equal(r.now.Add(time.Hour)) {
 		t.Fatalf("after a day asleep the transfer is %s until %s", r.Phase, r.WakeAt())
 	}
 	r.now = r.WakeAt()
-	if r.apply(Woken{}); r.Phase != PhaseFailed {
+	r.apply(Woken{})
+	if r.Phase != PhaseFailed {
 		t.Errorf("after an hour awake the transfer is %s", r.Phase)
 	}
 }

@@ -69,7 +69,8 @@ func (s *shard) untilWake(t *transferRow) (time.Duration, bool) {
 		return 0, false
 	}
 	// A backoff ends on whichever clock is first, so that neither sleep nor a step back lengthens it.
-	at, now := t.entry.WakeAt(), s.cfg.Links.Now()
+	at := t.entry.WakeAt()
+	now := s.cfg.Links.Now()
 	return max(min(at.Sub(now), at.Round(0).Sub(now)), 0), true
 }
 

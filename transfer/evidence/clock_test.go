@@ -10,7 +10,8 @@ import (
 )
 
 func TestSubmissionBeforeTheClockWasSet(t *testing.T) {
-	epoch, set := time.Unix(100, 0), time.Unix(1_800_000_000, 0)
+	epoch := time.Unix(100, 0)
+	set := time.Unix(1_800_000_000, 0)
 	now := set.Add(time.Hour)
 	sawStep := clock.Gaps{{To: epoch}}.After(epoch.Add(time.Minute), set)
 	startedLater := clock.Gaps{{To: set}}

@@ -35,8 +35,10 @@ type Clock struct {
 func (c *Clock) Read() (time.Time, clock.Gaps) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now, monotonic := c.Now(), time.Now()
-	wall, expected := now.Round(0), c.wall.Add(monotonic.Sub(c.monotonic))
+	now := c.Now()
+	monotonic := time.Now()
+	wall := now.Round(0)
+	expected := c.wall.Add(monotonic.Sub(c.monotonic))
 	if c.wall.IsZero() {
 		c.gaps = clock.Gaps{{To: wall}}
 	} else if wall.Sub(expected).Abs() > minJump {
@@ -51,7 +53,8 @@ func (c *Clock) Read() (time.Time, clock.Gaps) {
 // Watch calls jumped after each jump of the wall clock, until ctx is done.
 func (c *Clock) Watch(ctx context.Context, jumped func()) {
 	for {
-		if c.Read(); c.jumped.Swap(false) {
+		c.Read()
+		if c.jumped.Swap(false) {
 			jumped()
 		}
 		if retry.Sleep(ctx, clockInterval) != nil {
