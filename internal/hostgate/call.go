@@ -32,6 +32,8 @@ type Call struct {
 	MaxBanWait time.Duration
 	// NoRepeats prevents late requests from being sent again; see [StartRace].
 	NoRepeats bool
+	// Connections, if not 0, is the default connection limit of the login. Any configured limit replaces it.
+	Connections int
 	// Recheck, if not nil, is called after a request had to wait, to revalidate the caller's preconditions, such as the
 	// node's lease. If it fails, the request is not sent.
 	Recheck func(context.Context) error

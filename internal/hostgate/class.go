@@ -70,6 +70,9 @@ func classOf(ctx context.Context) Class {
 	return Ordinary
 }
 
+// IsOptional reports whether the request's class is [Ahead] or [Extra], so that its caller can do without it.
+func (p *Pass) IsOptional() bool { return p != nil && (p.class == Ahead || p.class == Extra) }
+
 // declines reports whether p is an optional ([Extra]) request that should fail rather than wait in the queue. It
 // acquires the lock.
 func (p *Pass) declines() bool {
@@ -83,8 +86,9 @@ func (p *Pass) declines() bool {
 		return true // another connection cannot speed up a download on a full link
 	}
 	for _, l := range p.limiters {
-		strict := l.Stated || (l == &p.login.limiter && p.login.learner.Throttled())
-		full := !l.hasCapacity(p) || len(l.holders)+l.waiting > l.Connections
+		isLow := p.login.learner.Throttled() || p.call.Connections > 0
+		strict := l.Stated || (l == &p.login.limiter && isLow)
+		full := !l.hasCapacity(p) || len(l.holders)+l.waiting > l.limitFor(p)
 		if (paused || (strict && full)) && p.state == queued {
 			// Avoid a deadlock: a download that holds the last allowed connection may request another to fetch a second
 			// range. If queued, that request would wait for the download's own connection, while the download may be

@@ -54,12 +54,21 @@ func (l *limiter) nextTurn() time.Time {
 // was explicitly configured.
 func (l *limiter) counts(p *Pass) bool { return l.Stated || !p.request.Multiplexed }
 
+// limitFor returns the connection limit that applies to a request; see [Call.Connections].
+func (l *limiter) limitFor(p *Pass) int {
+	isStated := func(l *limiter) bool { return l.Stated }
+	if p.call.Connections == 0 || l != &p.login.limiter || slices.ContainsFunc(p.limiters, isStated) {
+		return l.Connections
+	}
+	return min(l.Connections, p.call.Connections)
+}
+
 // hasCapacity reports whether a connection is free for a request.
 func (l *limiter) hasCapacity(p *Pass) bool {
 	if !l.counts(p) {
 		return l.Connections > 0
 	}
-	if side := p.call.Side; side != Single && l.bySide[side] >= max(l.Connections/2, 1) {
+	if side := p.call.Side; side != Single && l.bySide[side] >= max(l.limitFor(p)/2, 1) {
 		// Each same-host copy opens its source before its destination. If sources could take all connections, the
 		// copies would stall or have to exceed the limit, so each side gets at most half. See
 		// TestSourcesLeaveRoomForTheirDestinations.
@@ -68,7 +77,7 @@ func (l *limiter) hasCapacity(p *Pass) bool {
 	if p.mayStream() {
 		return l.exclusive()+l.streams/l.packing() < l.Connections
 	}
-	return l.load() < l.Connections
+	return l.load() < l.limitFor(p)
 }
 
 func (l *limiter) admit(p *Pass, now time.Time) {

@@ -30,9 +30,9 @@ func (g *gate) mayOverdraw(l *limiter, p *Pass, now time.Time) bool {
 		// there is no deadlock to break.
 		return false
 	}
-	isDefault := l == &g.shared && !l.Stated
+	isDefault := (l == &g.shared && !l.Stated) || l.limitFor(p) < l.Connections
 	mayBorrow := isDefault || p.class == AfterCheck
-	if mayBorrow && l.load() <= l.Connections && now.Sub(l.heldSince()) >= loanAfter {
+	if mayBorrow && l.load() <= l.limitFor(p) && now.Sub(l.heldSince()) >= loanAfter {
 		// Large downloads can hold all connections for hours. Under a default limit, allow one extra connection, so
 		// that a listing is not blocked by a limit that the user never set (TestDefaultLimitLendsOneConnection). The
 		// request that deletes the source of a move may use an extra connection under any limit, because the longer it

@@ -32,6 +32,8 @@ type Location struct {
 	// NoRepeats is set if the user limited the job's connections or bandwidth, so that no request may be sent twice to
 	// save time.
 	NoRepeats bool
+	// Connections is the number of connections that the user asked for, or 0.
+	Connections int
 	// Disk is the disk that must be mounted for calls to succeed.
 	Disk Disk
 }
@@ -39,6 +41,7 @@ type Location struct {
 // LocationOf returns the Location for the source or destination of a request that has passed the access check.
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), MaxBanWait: maxBanWaitOf(spec, end)}
+	at.Connections = spec.Connections
 	at.NoRepeats = spec.Connections > 0 || spec.HasOwnRate()
 	// When transferring between a bucket and another server, the configured proxy is meant for the other server and may
 	// be unable to reach a bucket on the local network. In that case, use the proxy for S3 only if the user asked for
@@ -53,6 +56,15 @@ func LocationOf(spec *request.Spec, end place.End) Location {
 		at.Disk = Disk{spec.Disks().Source, errcode.SourceUnmounted}
 	}
 	return at
+}
+
+// LoginConnections returns how many connections all files of the location's login may use unless a limit is configured
+// for the host. It returns 0 if the host's default applies.
+func (l Location) LoginConnections() int {
+	if !l.Scheme().FewLogins {
+		return 0
+	}
+	return max(l.Scheme().Connections, l.Connections)
 }
 
 // At returns a Location for url with default settings.

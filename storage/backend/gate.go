@@ -18,11 +18,12 @@ import (
 
 // gateAccess holds the host limiter settings for a location's requests. With the zero value, requests are not limited.
 type gateAccess struct {
-	gates      *hostgate.Gates
-	user       hostgate.Login
-	side       hostgate.Side
-	maxBanWait time.Duration
-	noRepeats  bool
+	gates       *hostgate.Gates
+	user        hostgate.Login
+	side        hostgate.Side
+	maxBanWait  time.Duration
+	noRepeats   bool
+	connections int
 	// limits holds the per-host limits that were set for this job.
 	limits hostlimit.Limits
 }
@@ -33,12 +34,13 @@ func (r *Resolver) gateAccess(at Location) gateAccess {
 	}
 	account := strings.Join([]string{at.Account.Remote, at.Account.S3.Profile, cmp.Or(at.UserKey(), tokenKey(at.Headers))}, "/")
 	return gateAccess{
-		gates:      r.Gates,
-		user:       hostgate.Login{Namespace: r.Namespace, Account: account},
-		side:       at.Side,
-		maxBanWait: at.MaxBanWait,
-		noRepeats:  at.NoRepeats,
-		limits:     hostlimit.Limits(at.HostLimits),
+		gates:       r.Gates,
+		user:        hostgate.Login{Namespace: r.Namespace, Account: account},
+		side:        at.Side,
+		maxBanWait:  at.MaxBanWait,
+		noRepeats:   at.NoRepeats,
+		connections: at.LoginConnections(),
+		limits:      hostlimit.Limits(at.HostLimits),
 	}
 }
 
@@ -86,6 +88,7 @@ func (g Guard) gated(ctx context.Context, use Access, url string, r *remote.Remo
 	}
 	host := hostlimit.KeyOf(place.Of(url))
 	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read, MaxBanWait: g.maxBanWait, NoRepeats: g.noRepeats}
+	c.Connections = g.connections
 	if c.Writes && !host.IsBucket() { // bucket transports already recheck each request after the limiter
 		c.Recheck = mayChange
 	}

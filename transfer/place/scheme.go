@@ -85,7 +85,8 @@ var schemes = []*Scheme{
 		Kind:        FileServer,
 		Port:        21,
 		Proxy:       FTPProxy,
-		Connections: 3,
+		Connections: 8,
+		FewLogins:   true,
 		typeCode:    true,
 		telnet:      true,
 		Writes:      AsStream,
@@ -101,7 +102,8 @@ var schemes = []*Scheme{
 		PlainPort:   21,
 		TLS:         true,
 		Proxy:       FTPProxy,
-		Connections: 3,
+		Connections: 8,
+		FewLogins:   true,
 		typeCode:    true,
 		telnet:      true,
 		Writes:      AsStream,
@@ -191,6 +193,8 @@ type Scheme struct {
 	// connections are expensive: SSH logins are slow, and FTP servers allow few connections per client and waste the
 	// data in flight when a read is aborted.
 	Connections int
+	// FewLogins is set if Connections also applies to all files of a login together, unless the user asks for more.
+	FewLogins bool
 
 	// Hashes is set if the server has a hash of every file, which is also the file's entity tag. The hash is checked
 	// even if that slows down the transfer.

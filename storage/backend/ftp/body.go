@@ -48,8 +48,15 @@ type body struct {
 func (b *body) describe() (info fileserver.File, refusal, err error) {
 	info, refusal, err = b.conn.stat(b.path)
 	folder, name := path.Split(b.path)
-	if err != nil || info != fileserver.UnknownFile || !isPermanent(refusal) || folder == "" || name == "" {
+	if err != nil || folder == "" || name == "" {
 		return info, refusal, err
+	}
+	if info != fileserver.UnknownFile {
+		b.conn.quirks.takesPaths.Store(true)
+		return info, refusal, nil
+	}
+	if !isPermanent(refusal) || (saysMissing(refusal) && b.conn.quirks.takesPaths.Load()) {
+		return info, refusal, nil
 	}
 	if folder != "/" {
 		folder = strings.TrimSuffix(folder, "/")

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"io"
 	"net"
+	"path"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"godwit/internal/hostgate"
@@ -42,6 +44,10 @@ type conn struct {
 	missedFolder bool
 	// lost is set once the connection is unusable.
 	lost bool
+	// answered is set once the server has replied to the connection's current user.
+	answered bool
+	// loggedIn is true while the connection is counted in quirks.sessions.
+	loggedIn atomic.Bool
 	// idle is the timer that closes the connection if it stays in the pool for too long.
 	idle *time.Timer
 	// pass is the host limiter permit held by the operation that is currently using the connection.
@@ -59,6 +65,9 @@ type conn struct {
 func (c *conn) disconnect() {
 	_ = c.wire.Close()
 	c.counted.Closed()
+	if c.loggedIn.Swap(false) {
+		c.quirks.sessions.Add(-1)
+	}
 }
 
 // within applies ctx to the commands that are sent until the returned function is called.
@@ -101,6 +110,7 @@ func (c *conn) send(command, argument string) error {
 // receive reads a reply. A negative reply is an error.
 func (c *conn) receive() (*reply, error) {
 	r, err := readReply(c.in)
+	c.answered = c.answered || (err == nil && r.code != codeClosing)
 	switch {
 	case err != nil:
 		c.lost = true
@@ -184,11 +194,46 @@ var timeArgument = lazyregexp.New(`^\d{8}\S* `)
 // stat requests a file's size and modification time. If the server rejects either request, that value stays unknown,
 // and refusal is the most informative negative reply. Any other failure is returned in err.
 func (c *conn) stat(name string) (found fileserver.File, refusal, err error) {
+	found, unlisted := c.facts(name)
+	if found != fileserver.UnknownFile || ignoreRefusal(unlisted) != nil {
+		return found, nil, unlisted
+	}
 	found.Size, refusal, err = c.size(name)
-	if err == nil {
+	if missing := refusal != nil && showMissing(unlisted, refusal); err == nil && !missing {
 		found.Modified, refusal, err = c.modTime(name, refusal)
 	}
 	return found, refusal, err
+}
+
+// facts sends MLST, if the server offers it. It returns UnknownFile unless the reply has the size and modification time
+// of a regular file; for a symlink, they would not be those of its target.
+func (c *conn) facts(name string) (fileserver.File, error) {
+	if !c.features.offers("MLST") {
+		return fileserver.UnknownFile, nil
+	}
+	r, err := c.optional("MLST", name)
+	if err != nil {
+		return fileserver.UnknownFile, err
+	}
+	for _, line := range r.lines {
+		entry, ok := parseMLSD(strings.TrimLeft(line, " "), time.Time{})
+		if isComplete := entry.Size >= 0 && !entry.ModTime.IsZero(); ok && isComplete && path.Base(entry.Path) == path.Base(name) {
+			return fileserver.File{Size: entry.Size, Modified: entry.ModTime}, nil
+		}
+	}
+	return fileserver.UnknownFile, nil
+}
+
+// showMissing reports whether the errors from MLST and SIZE show that a name does not exist. ProFTPD gives the reason
+// only for SIZE. That reply alone is not enough, because other servers also send it for a folder.
+func showMissing(mlst, size error) bool {
+	return saysMissing(mlst) || (codeOf(mlst) == codeFileUnavailable && saysMissing(size))
+}
+
+// saysMissing has to inspect the reply text, because servers use the same code for a forbidden command.
+func saysMissing(err error) bool {
+	r, ok := errors.AsType[*reply](err)
+	return ok && r.code == codeFileUnavailable && r.mentions("no such file", "not found", "not exist", "file existence")
 }
 
 // size sends SIZE. See stat for the results.
@@ -258,7 +303,7 @@ func (c *conn) changeFolder(name string) error {
 	// Pure-FTPd sleeps longer after each consecutive failed CWD and disconnects after 50, so a series of missing names
 	// would take minutes. See TestMissingNamesAreNotEntered.
 	if c.missedFolder {
-		if err := c.checkNotMissing(name); err != nil {
+		if err := c.checkNotMissing(name, nil); err != nil {
 			return err
 		}
 	}
@@ -268,18 +313,11 @@ func (c *conn) changeFolder(name string) error {
 	return err
 }
 
-// checkNotMissing returns the negative reply if MLST shows that name does not exist. It has to inspect the reply text,
-// because servers use the same code for a forbidden command.
-func (c *conn) checkNotMissing(name string) error {
-	if !c.features.offers("MLST") {
-		return nil
-	}
-	_, err := c.optional("MLST", name)
-	r, refused := errors.AsType[*reply](err)
-	if !refused || c.lost {
-		return err
-	}
-	if r.code == codeFileUnavailable && r.mentions("no such file", "not found", "not exist", "file existence") {
+// checkNotMissing returns the negative reply if MLST shows that name does not exist. size is the error from an earlier
+// SIZE, or nil.
+func (c *conn) checkNotMissing(name string, size error) error {
+	_, err := c.facts(name)
+	if !isRefusal(err) || c.lost || showMissing(err, size) {
 		return err
 	}
 	return nil

@@ -1,18 +1,21 @@
 package ftp_test
 
 import (
+	"io"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"godwit/internal/hostgate"
+	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/transfer/hostlimit"
 )
 
 func TestGateLearnsFromRefusedLogin(t *testing.T) {
-	for _, refusal := range []string{"421 Too many connections", "530 Sorry, the maximum number of clients (2) for this user are already connected."} {
+	for _, refusal := range []string{"421 Too many connections", "530 Sorry, the maximum number of clients (2) for this user are already connected.", ftptest.HangUp} {
 		t.Run(refusal[:3], func(t *testing.T) { checkGateLearns(t, refusal) })
 	}
 }
@@ -29,13 +32,36 @@ func checkGateLearns(t *testing.T, refusal string) {
 	})
 	client, at := clientOf(t, server, "large")
 	gates := hostgate.New()
-	for range 3 {
-		if r, err := client.Open(gates.Context(t.Context(), hostgate.Call{}), at.Request()); err == nil {
-			t.Cleanup(func() { _ = r.Body.Close() })
-		}
+	open := func() (*backend.Response, error) {
+		return client.Open(gates.Context(t.Context(), hostgate.Call{}), at.Request())
 	}
-	if u := gates.Usage()[0]; u.Refusals != 1 || u.InUse != 2 || u.Logins[0].Learned.Connections != 2 {
-		t.Errorf("got %+v, want one refusal, and two of two connections", u)
+	var held []*backend.Response
+	for range 2 {
+		r, err := open()
+		if err != nil {
+			t.Fatal(err)
+		}
+		held = append(held, r)
+	}
+	defer held[1].Body.Close()
+	third := make(chan error, 1)
+	go func() {
+		r, err := open()
+		if err == nil {
+			err = r.Body.Close()
+		}
+		third <- err
+	}()
+	for u := gates.Usage()[0]; (u.Refusals == 0 || u.Waiting == 0) && len(third) == 0; u = gates.Usage()[0] {
+		runtime.Gosched()
+	}
+	if u := gates.Usage()[0]; u.InUse != 2 || u.Logins[0].Learned.Connections != 2 {
+		t.Errorf("got %+v, want two of two connections", u)
+	}
+	_, _ = io.Copy(io.Discard, held[0].Body)
+	_ = held[0].Body.Close()
+	if err := <-third; err != nil {
+		t.Errorf("the refused request did not wait for a connection: %v", err)
 	}
 }
 

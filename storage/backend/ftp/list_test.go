@@ -177,7 +177,7 @@ func TestFoldersAreListedOnFewConnections(t *testing.T) {
 	}
 	client, at := clientOf(t, server, "")
 	got := backendtest.Paths(client.List(t.Context(), at, backend.ListOptions{Recursive: true}))
-	if !slices.Equal(got, want) || server.Accepted.Load() > 3 {
+	if !slices.Equal(got, want) || server.Accepted.Load() > 8 {
 		t.Errorf("got %q on %d connections", got, server.Accepted.Load())
 	}
 }

@@ -104,6 +104,8 @@ func (c *Client) connectBy(ctx context.Context, to account, pass *hostgate.Pass,
 		on.disconnect()
 		return nil, err
 	}
+	on.loggedIn.Store(true)
+	on.quirks.sessions.Add(1)
 	return on, nil
 }
 

@@ -3,12 +3,15 @@ package ftp
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
+	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 )
@@ -44,45 +47,46 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 	}
 }
 
-// working returns an idle connection that still responds, or a new one.
-func (c *Client) working(ctx context.Context, to account) (*conn, error) {
-	for {
-		on, kept, err := c.borrow(ctx, to)
-		if !kept {
-			return on, err
-		}
-		done := on.within(ctx)
-		_ = on.ping() // a failure marks the connection as lost
-		done()
-		if !on.lost {
-			return on, nil
-		}
-		c.give(on)
-	}
-}
+// maxRefusals is how often a request goes back to the host limiter after the server refused an additional connection.
+const maxRefusals = 3
 
-// borrow returns an idle connection from the pool, or opens a new one.
+// borrow returns an idle connection from the pool, or opens a new one. If the server has no room for another, borrow
+// waits for one of those that it accepted.
 func (c *Client) borrow(ctx context.Context, to account) (on *conn, kept bool, err error) {
 	request := hostgate.Request{Host: to.gate}
 	if walk.IsAhead(ctx) {
 		request.Accepted = place.SchemeNamed(to.scheme).Connections
 		ctx = hostgate.WithClass(network.Optional(ctx), hostgate.Ahead)
 	}
-	pass, err := hostgate.Enter(ctx, request)
-	if err != nil {
-		return nil, false, err
-	}
-	on = c.take(to, pass)
-	kept = on != nil
-	if !kept {
-		if on, err = c.connect(ctx, to, pass); err != nil {
-			pass.Leave()
+	for refusals := 0; ; refusals++ {
+		pass, err := hostgate.Enter(ctx, request)
+		if err != nil {
+			return nil, false, err
+		}
+		on = c.take(to, pass)
+		if kept = on != nil; !kept {
+			on, err = c.connect(ctx, to, pass)
+		}
+		if err == nil {
+			pass.Report(hostlimit.Served)
+			on.pass = pass
+			on.answered = false
+			return on, kept, nil
+		}
+		crowded := c.quirksOf(to).sessions.Load() > 0 && turnsAway(network.Describe(ctx, err, to.host))
+		if crowded && !errors.Is(err, backend.ErrBusy) { // connect has reported a reply
+			pass.Report(hostlimit.TooManyConnections)
+		}
+		pass.Leave()
+		if !crowded || pass.IsOptional() || refusals == maxRefusals {
 			return nil, false, err
 		}
 	}
-	pass.Report(hostlimit.Served)
-	on.pass = pass
-	return on, kept, nil
+}
+
+// turnsAway reports whether e is one of the ways in which a server or its firewall limits connections.
+func turnsAway(e *errcode.Error) bool {
+	return errors.Is(e, backend.ErrBusy) || e.Code == errcode.Reset || e.Code == errcode.Connect
 }
 
 // take returns an idle connection, or nil if there is none.

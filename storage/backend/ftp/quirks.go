@@ -2,6 +2,7 @@ package ftp
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -17,6 +18,10 @@ const (
 // concurrent use.
 type quirks struct {
 	since time.Time
+	// sessions counts the connections that are logged in.
+	sessions atomic.Int32
+	// takesPaths is set once the server has described a file outside the current folder.
+	takesPaths atomic.Bool
 
 	mu sync.Mutex
 	// breaks counts, for each command, how often the server closed the connection instead of replying. It is set to -1

@@ -1,6 +1,7 @@
 package ftp_test
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,9 +22,9 @@ func TestCommandsOfUpload(t *testing.T) {
 		replace, inPlace bool
 		want             string
 	}{
-		"new":      {want: "NOOP EPSV STOR NOOP SIZE " + missing + " RNFR RNTO"},
-		"replaced": {replace: true, want: "NOOP STAT EPSV STOR NOOP SIZE SIZE STAT RNFR RNTO"},
-		"in place": {inPlace: true, want: "NOOP " + missing + " EPSV STOR NOOP SIZE"},
+		"new":      {want: "EPSV STOR SIZE " + missing + " RNFR RNTO"},
+		"replaced": {replace: true, want: "STAT EPSV STOR SIZE SIZE STAT RNFR RNTO"},
+		"in place": {inPlace: true, want: "" + missing + " EPSV STOR SIZE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
@@ -88,5 +89,78 @@ func TestMissingNamesAreNotEntered(t *testing.T) {
 		if got := entered.Load(); got != wantCWD {
 			t.Errorf("%s: CWD was sent %d times, want %d", reply, got, wantCWD)
 		}
+	}
+}
+
+// record returns a function that returns and clears the commands that were received after the login. Those with an
+// entry in replies get that reply.
+func (s *site) record(t *testing.T, replies map[string]string) func() string {
+	var mu sync.Mutex
+	var commands []string
+	s.Refuse = func(command, _ string) string {
+		faulttest.Hit(t)
+		mu.Lock()
+		defer mu.Unlock()
+		if command != "FEAT" && command != "TYPE" {
+			commands = append(commands, command)
+		}
+		return replies[command]
+	}
+	return func() string {
+		mu.Lock()
+		defer mu.Unlock()
+		defer func() { commands = nil }()
+		return strings.Join(commands, " ")
+	}
+}
+
+func TestCommandsOfStat(t *testing.T) {
+	const facts = "250-Start\r\n %s;size=5;modify=20200102030405; /%s\r\n250 End"
+	for name, c := range map[string]struct {
+		mlst, size, want string
+		wantSize         int64
+	}{
+		"file":           {mlst: fmt.Sprintf(facts, "type=file", "f"), want: "MLST", wantSize: 5},
+		"symlink":        {mlst: fmt.Sprintf(facts, "type=OS.unix=symlink", "f"), want: "MLST SIZE MDTM", wantSize: 7},
+		"other name":     {mlst: fmt.Sprintf(facts, "type=file", "g"), want: "MLST SIZE MDTM", wantSize: 7},
+		"no time":        {mlst: "250-Start\r\n type=file;size=5; f\r\n250 End", want: "MLST SIZE MDTM", wantSize: 7},
+		"forbidden":      {mlst: "550 Permission denied", want: "MLST SIZE MDTM", wantSize: 7},
+		"wrongly absent": {mlst: "550 No such file", want: "MLST SIZE MDTM", wantSize: 7},
+		"missing":        {mlst: "550 'f' cannot be listed", size: "550 f: No such file or directory", want: "MLST SIZE"},
+	} {
+		s := newSite(t)
+		write(t, s.file("f"), []byte("content"))
+		commands := s.record(t, map[string]string{"FEAT": "211-Features\r\n MLST type*;\r\n211 End", "MLST": c.mlst, "SIZE": c.size})
+		at := backend.At("ftp://" + s.Addr + "/f")
+		at.Headers = s.all().Headers
+		info, err := s.client.Stat(t.Context(), at)
+		if got := commands(); got != c.want || info.Size != c.wantSize || errcode.IsMissing(err) != (c.size != "") {
+			t.Errorf("%s: sent %s, and got size %d and error %v", name, got, info.Size, err)
+		}
+	}
+}
+
+// Some servers say the same about a folder as ProFTPD does about a missing file, but only in their reply to SIZE.
+func TestFreeNameNeedsTwoReplies(t *testing.T) {
+	for mlst, want := range map[string]string{
+		"550 'up' cannot be listed":             "SIZE MLST",
+		"250-Start\r\n type=dir; up\r\n250 End": "SIZE MLST MDTM EPSV NLST CWD",
+	} {
+		s := newSite(t)
+		commands := s.record(t, map[string]string{"FEAT": "211-Features\r\n MLST type*;\r\n211 End", "MLST": mlst, "SIZE": "550 File not found"})
+		s.begin(t, s.sending("ftp://"+s.Addr, "up"), nil)
+		if got := commands(); got != want {
+			t.Errorf("%q: sent %s, want %s", mlst, got, want)
+		}
+	}
+}
+
+func TestUploadReplacesAClosedIdleConnection(t *testing.T) {
+	s := newSite(t)
+	u := s.sending("ftp://"+s.Addr, "up")
+	s.begin(t, u, nil)
+	s.Cut()
+	if _, f := s.client.Send(t.Context(), u, 0, upload.Progress{Confirmed: func(int64, time.Time) {}}); f != nil || s.Stored.Load() != u.Size {
+		t.Errorf("stored %d of %d bytes: %+v", s.Stored.Load(), u.Size, f)
 	}
 }

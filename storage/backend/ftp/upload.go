@@ -34,6 +34,8 @@ type uploadConn struct {
 	conn    *conn
 	dog     *fileserver.Watchdog
 	unwatch func()
+	// kept is true if conn was idle before.
+	kept bool
 }
 
 func (c *Client) newUploadConn(ctx context.Context, u *upload.Upload, partialURL string) (fileserver.Conn, *errcode.Error) {
@@ -60,28 +62,42 @@ func (c *uploadConn) Traits() fileserver.Traits {
 	return fileserver.Traits{Resume: fileserver.ResumeAtSize, VagueRefusals: true}
 }
 
-// call runs the commands function after making sure that c has a working connection, reconnecting if necessary. The
-// function times out after openTimeout unless it resets the watchdog.
+// call runs the commands function, connecting if necessary. The function times out after openTimeout unless it resets
+// the watchdog. It runs again if an idle connection turns out to be closed, so its first command must be idempotent.
 func (c *uploadConn) call(commands func() error) error {
-	if c.conn != nil && c.conn.lost {
-		c.release()
-	}
-	if c.conn == nil {
-		dog := fileserver.NewWatchdog(c.ctx, openTimeout)
-		on, err := c.client.working(dog.Context, c.account)
-		if err != nil {
-			defer dog.Stop()
-			return cmp.Or(context.Cause(dog.Context), err)
+	for {
+		if c.conn != nil && c.conn.lost {
+			c.release()
 		}
-		c.conn = on
-		c.dog = dog
-		c.unwatch = on.within(dog.Context)
+		err := c.connect()
+		if err != nil {
+			return err
+		}
+		c.dog.Allow(openTimeout)
+		err = commands()
+		c.dog.Suspend()
+		if err == nil {
+			return nil
+		}
+		stale := c.kept && c.conn.lost && !c.conn.answered
+		if cause := context.Cause(c.dog.Context); cause != nil || !stale {
+			return cmp.Or(cause, err)
+		}
 	}
-	c.dog.Allow(openTimeout)
-	defer c.dog.Suspend()
-	if err := commands(); err != nil {
-		return cmp.Or(context.Cause(c.dog.Context), err)
+}
+
+// connect borrows a connection if c has none.
+func (c *uploadConn) connect() (err error) {
+	if c.conn != nil {
+		return nil
 	}
+	dog := fileserver.NewWatchdog(c.ctx, openTimeout)
+	if c.conn, c.kept, err = c.client.borrow(dog.Context, c.account); err != nil {
+		defer dog.Stop()
+		return cmp.Or(context.Cause(dog.Context), err)
+	}
+	c.dog = dog
+	c.unwatch = c.conn.within(dog.Context)
 	return nil
 }
 
@@ -135,7 +151,7 @@ func (c *uploadConn) find(name string) (fileserver.Entry, error) {
 	if err != nil || size >= 0 {
 		return fileserver.Entry{Exists: err == nil, File: fileserver.File{Size: size}}, err
 	}
-	switch err := c.conn.checkNotMissing(name); {
+	switch err := c.conn.checkNotMissing(name, refusal); {
 	case codeOf(err) == codeFileUnavailable:
 		return fileserver.Entry{Missing: true}, nil
 	case err != nil:

@@ -84,7 +84,7 @@ func (w *writer) run(content io.Reader) (fileserver.Written, error) {
 		err = w.afterLateRefusal(err)
 	}
 	// The control connection was idle during the transfer, so the server may be about to close it. Return it to the
-	// pool, where it is checked before its next use.
+	// pool, so that the next command is repeated if that happens.
 	w.release()
 	return fileserver.Written{Begun: w.begun, Appended: w.appends && w.from > 0}, err
 }

@@ -39,7 +39,7 @@ type Pool struct {
 }
 
 // Concurrency returns the default number of files that may use connections at the same time. The user's connection
-// limit can lower this number but not raise it.
+// limit can lower this number, but raises only FTP's low default.
 func (p *Pool) Concurrency() int {
 	limit := defaultConcurrency
 	if slices.ContainsFunc(p.Trees, func(tree *filetree.Tree) bool { return tree.Scheme.OverNetwork() }) {
@@ -52,7 +52,11 @@ func (p *Pool) Concurrency() int {
 			if tree == p.Trees[0] && tree.Scheme.OverHTTP() && tree.Scheme.TLS { // small reads may share connections
 				usual = hostlimit.ServerStreams
 			}
-			limit = min(limit, cmp.Or(tree.Scheme.Connections, max(stated.Connections, usual))) // the host limiter enforces lower limits
+			most := cmp.Or(tree.Scheme.Connections, max(stated.Connections, usual))
+			if tree.Scheme.FewLogins {
+				most = max(most, min(max(p.Connections, tree.Root.HostLimits.Connections), usual), stated.Connections)
+			}
+			limit = min(limit, most) // the host limiter enforces lower limits
 		}
 	}
 	return min(limit, cmp.Or(p.Connections, limit))

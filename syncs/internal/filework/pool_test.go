@@ -23,7 +23,9 @@ func TestConcurrencyFollowsTheHosts(t *testing.T) {
 		{"file:///a/", "s3://lake/"}:         256,
 		{"http://web.test/", "s3://lake/"}:   32,
 		{"http://large.test/", "file:///b/"}: 96,
-		{"ftp://large.test/", "s3://lake/"}:  3,
+		{"ftp://large.test/", "s3://lake/"}:  96,
+		{"ftp://other.test/", "s3://lake/"}:  8,
+		{"sftp://large.test/", "s3://lake/"}: 8,
 	} {
 		pool := &Pool{Hosts: rules}
 		for _, url := range urls {
@@ -112,5 +114,24 @@ func TestDownloadsShareConnectionsBySize(t *testing.T) {
 				t.Errorf("%s: %d files are written at a time, want %d", name, n, c.writing)
 			}
 		})
+	}
+}
+
+func TestConnectionsRaiseOnlyTheDefaultOfFTP(t *testing.T) {
+	for _, c := range []struct {
+		url               string
+		connections, want int
+	}{
+		{"ftp://host/", 2, 2},
+		{"ftp://host/", 16, 16},
+		{"ftps://host/", 100, 32},
+		{"sftp://host/", 16, 8},
+	} {
+		tree := &filetree.Tree{Scheme: place.SchemeOf(c.url)}
+		tree.Root.Place = place.Of(c.url)
+		pool := &Pool{Trees: []*filetree.Tree{tree}, Connections: c.connections}
+		if got := pool.Concurrency(); got != c.want {
+			t.Errorf("%s with %d connections: %d files at a time, want %d", c.url, c.connections, got, c.want)
+		}
 	}
 }

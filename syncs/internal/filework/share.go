@@ -56,6 +56,9 @@ func (p *Pool) mayPack() bool {
 // and supports shared connections. It tests this by looking up one of the files, which is faster than the five or more
 // round trips needed to copy the first file on its own.
 func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
+	if p.Trees[0].Local != nil && p.Trees[len(p.Trees)-1].Scheme.FewLogins {
+		p.LoggedIn.Store(true) // the FTP client itself tries a password on one connection first
+	}
 	if files <= filesPerConnection || p.sharing() == 1 || p.Trees[0].Local == nil || disk.OpenFileLimit() < packedOpenFiles {
 		return
 	}
