@@ -207,7 +207,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 			return b, nil
 		}
 	}
-	size, small := backend.SmallFileSize(ctx)
+	size, small := c.smallSize(ctx, req, file)
 	u := useAlone
 	if small {
 		u = useRead
@@ -233,6 +233,23 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 		size = content.UnknownSize
 	}
 	return h.newBody(ctx, size)
+}
+
+// smallSize returns the probable size of a file that is small enough to share a session. If the caller knows no size and
+// there is a session to share, it asks the server, which takes one round trip where a login takes ten.
+func (c *Client) smallSize(ctx context.Context, req backend.Request, file download) (size int64, small bool) {
+	size, small = backend.SmallFileSize(ctx)
+	isUnknown := !small && req.Size < 0 && req.KnownSize <= 0
+	if !isUnknown || !c.HasSharedSession(req.Location()) {
+		return size, small
+	}
+	var found attributes
+	err := c.inSession(ctx, file.account, func(r caller) (err error) {
+		found, err = r.stat(packetStat, file.path)
+		return err
+	})
+	isSmall := err == nil && found.size > 0 && found.size <= backend.SmallFile
+	return found.size, isSmall || errors.Is(err, fs.ErrNotExist) // opening the file reports any error
 }
 
 // stalled returns the error for a server that stops making progress on a transfer.

@@ -3,6 +3,7 @@ package sftp_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp/sftptest"
@@ -41,6 +42,7 @@ func TestKindsOfServers(t *testing.T) {
 				r, err := d.client.Open(ctx, d.at(names[0]).Request())
 				d.succeed(err)
 				r.Body.Close()
+				time.Sleep(rtt) // for the CLOSE, which nobody waits for
 				if r.OpenOnce == c.keeps || shares != c.shares {
 					d.t.Errorf("keeps files: %v, shares sessions: %v; want %v and %v", !r.OpenOnce, shares, c.keeps, c.shares)
 				}

@@ -194,6 +194,32 @@ func TestCostOfSmallUploads(t *testing.T) {
 	})
 }
 
+// A transfer has no listing that tells it the size of its file.
+func TestSmallTransfersShareASession(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		names := d.put("f%d", 16)
+		d.costs(3, 16*7, func() {
+			d.succeed(each(names, func(name string) error {
+				if got := readAll(d.t, d.client, d.at(name).Request()); string(got) != name {
+					return fmt.Errorf("%s has %q", name, got)
+				}
+				return nil
+			})...)
+		})
+		d.costs(4, 4*12, func() {
+			d.succeed(each(names[:4], func(name string) error {
+				up := newSending(d.client, d.at(name+"-up").URL(), []byte(name))
+				up.Network = d.at(name).Network
+				up.Session.URL = up.URL + ".godwit-part"
+				if _, f := d.client.Send(d.t.Context(), &up.Upload, 0, upload.Progress{Confirmed: func(int64, time.Time) {}}); f != nil {
+					return f.Err
+				}
+				return nil
+			})...)
+		})
+	})
+}
+
 func TestCostOfListing(t *testing.T) {
 	withDistant(t, true, func(d *distant) {
 		names := d.put("%02d/sub/f", 16)

@@ -80,7 +80,9 @@ func (c *uploadConn) connect() error {
 }
 
 func (c *uploadConn) use() use {
-	if _, small := backend.SmallFileSize(c.ctx); small && c.upload.Size <= backend.SmallFile && !c.upload.Outgoing.InPlace {
+	_, hinted := backend.SmallFileSize(c.ctx)
+	mayShare := hinted || c.upload.Connections == 0
+	if mayShare && c.upload.Size <= backend.SmallFile && !c.upload.Outgoing.InPlace {
 		return useWrite
 	}
 	return useAlone
