@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
 )
 
 // Operations holds the protocol-specific implementations of the Backend methods. They perform no access checks and take
@@ -24,12 +25,13 @@ type Operations struct {
 type Backend struct {
 	Publisher
 	unguarded Operations
-	clocks    *clockCache
+	// clocks holds the last clock reading for each server, and the last failed attempt for each folder.
+	clocks *upload.Recent[clockReading]
 }
 
 // NewBackend returns a Backend to be embedded in a protocol-specific client.
 func NewBackend(publisher Publisher, operations Operations) Backend {
-	return Backend{Publisher: publisher, unguarded: operations, clocks: &clockCache{readings: map[string]clockReading{}}}
+	return Backend{Publisher: publisher, unguarded: operations, clocks: new(upload.Recent[clockReading])}
 }
 
 // Stat implements [backend.Backend].

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"path"
 	"strings"
-	"sync"
 	"time"
 
 	"godwit/internal/hostgate"
@@ -21,41 +20,16 @@ import (
 )
 
 const (
-	// clockLifetime is how long a clock reading is cached. maxClocks limits the number of cached readings.
+	// clockLifetime is how long a clock reading is cached.
 	clockLifetime = 10 * time.Minute
-	maxClocks     = 1024
 	// removalTimeout is the timeout for removing the temporary file used to read a server's clock.
 	removalTimeout = 10 * time.Second
 )
 
-// clockReading is a cached result of [Backend.ClockOffset], along with the time it was measured.
+// clockReading is a cached result of [Backend.ClockOffset].
 type clockReading struct {
-	at     time.Time
 	offset time.Duration
 	known  bool
-}
-
-// clockCache caches the last reading for each server, and the last failed attempt for each folder. It is safe for
-// concurrent use.
-type clockCache struct {
-	mu       sync.Mutex
-	readings map[string]clockReading
-}
-
-func (c *clockCache) get(key string) (clockReading, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	r, ok := c.readings[key]
-	return r, ok && time.Since(r.at) < clockLifetime
-}
-
-func (c *clockCache) put(key string, r clockReading) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.readings) >= maxClocks {
-		clear(c.readings)
-	}
-	c.readings[key] = r
 }
 
 // ClockOffset implements [backend.ClockReader]. It reads the timestamp of a new, empty file, which reflects both the
@@ -64,16 +38,16 @@ func (b *Backend) ClockOffset(ctx context.Context, at backend.Location) (offset 
 	server := at.Account.Remote + " " + at.UserKey() + " " + place.OriginOf(at.URL())
 	folder := server + " " + path.Dir(at.Path())
 	for _, key := range []string{server, folder} {
-		if r, ok := b.clocks.get(key); ok {
+		if r, ok := b.clocks.Get(key); ok {
 			return r.offset, r.known, nil
 		}
 	}
 	r, err := b.readClock(ctx, at)
 	switch {
 	case r.known:
-		b.clocks.put(server, r)
+		b.clocks.Put(server, r, clockLifetime)
 	case !backend.IsTemporary(err) && ctx.Err() == nil:
-		b.clocks.put(folder, r)
+		b.clocks.Put(folder, r, clockLifetime)
 	case backend.IsBusy(err) || !errcode.Has(err, errcode.StatusRetry): // a full disk must not block a deletion
 		return 0, false, err
 	}
@@ -82,7 +56,7 @@ func (b *Backend) ClockOffset(ctx context.Context, at backend.Location) (offset 
 
 // readClock measures the clock offset by creating, statting and removing a temporary file next to the given location.
 func (b *Backend) readClock(ctx context.Context, beside backend.Location) (clockReading, error) {
-	r := clockReading{at: time.Now()}
+	var r clockReading
 	neighbor, err := url.Parse(beside.URL())
 	if err != nil {
 		return r, errcode.Errorf(errcode.URLInvalid, "cannot parse URL")
@@ -107,10 +81,10 @@ func (b *Backend) readClock(ctx context.Context, beside backend.Location) (clock
 	if _, f := b.Send(ctx, empty, 0, ignored); f != nil {
 		return r, f.Err
 	}
-	r.at = time.Now()
+	written := time.Now()
 	info, err := b.Stat(ctx, file)
 	if err == nil && !info.ModTime.IsZero() {
-		r.offset = info.ModTime.Sub(r.at)
+		r.offset = info.ModTime.Sub(written)
 		r.known = true
 	}
 	return r, err

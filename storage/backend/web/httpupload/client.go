@@ -11,10 +11,14 @@ import (
 )
 
 // Client sends uploads over HTTP/1.1. It is safe for concurrent use.
-type Client struct{ sender *Sender }
+type Client struct {
+	sender *Sender
+	// putFolders holds the folders that accepted a PUT; see folderOf.
+	putFolders upload.Recent[struct{}]
+}
 
 // New returns a Client that reaches servers through routes.
-func New(routes *network.Routes) *Client { return &Client{NewSender(routes)} }
+func New(routes *network.Routes) *Client { return &Client{sender: NewSender(routes)} }
 
 // protocol is an upload protocol. Implementations are stateless; all state is in the Upload. A nil Failure means
 // success.

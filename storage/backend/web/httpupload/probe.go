@@ -27,6 +27,9 @@ func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *u
 	default:
 		return upload.Choice{Protocol: outgoing.ProtocolPut, Reason: "request method is " + d.Method}, nil
 	}
+	if c.acceptsPut(d) {
+		return oneRequest(d.Method, "folder accepted another small file"), nil
+	}
 	server, f := c.options(ctx, d)
 	if f != nil {
 		return upload.Choice{}, f

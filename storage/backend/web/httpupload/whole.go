@@ -33,7 +33,7 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 	if f := prepareBlob(d, header); f != nil {
 		return nil, f
 	}
-	reply, f := c.sender.Deliver(ctx, d, Message{
+	m := Message{
 		Method:      d.Method,
 		URL:         d.URL,
 		Header:      header,
@@ -41,13 +41,22 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 		ContentType: d.ContentType,
 		Body:        d.Body(ctx, 0, d.Size),
 		Size:        d.Size,
-		Fresh:       true,
+		Fresh:       !c.acceptsPut(d),
 		Once:        !repeatable(d),
-	})
+	}
+	reply, f := c.sender.Deliver(ctx, d, m)
+	if f != nil && !m.Fresh && f.Err.Code == errcode.Reset { // a closed idle connection must not cost a retry
+		m.Fresh = true
+		sent, unknown := f.Sent, f.Unknown
+		if reply, f = c.sender.Deliver(ctx, d, m); f != nil {
+			f.Sent, f.Unknown = f.Sent || sent, f.Unknown || unknown
+		}
+	}
 	switch {
 	case f != nil:
 		return nil, f
 	case reply.Accepted():
+		c.notePut(d)
 		return reply.Located(), nil
 	case network.IsRedirect(reply.Status):
 		f = reply.Failed(errcode.RedirectBad, "server redirected a non-idempotent request and may have processed it")
