@@ -65,7 +65,7 @@ func Inherit(ctx context.Context, from Source, to *Target) error {
 	to.Metadata = original.Metadata
 	to.Inherited = original.Inherited(distance)
 	to.HasAll = original.KeepsAll(distance)
-	to.inherits = true
+	to.original = original
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
@@ -33,8 +34,8 @@ type Target struct {
 	NoMetadata bool
 	// HasAll is set by [Inherit] if the copy is guaranteed to get all of the source's attributes.
 	HasAll bool
-	// inherits is true if [Inherit] set the metadata.
-	inherits bool
+	// original is the object whose metadata [Inherit] has set, or nil.
+	original *content.Object
 	// duplicate is true if the target is written by [Duplicate].
 	duplicate bool
 }

@@ -35,7 +35,11 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 		return backend.Info{}, &storage.Error{Op: "copy", Name: from.At.Name(), Kind: storage.ErrUnsupported}
 	}
 	var original backend.Info
-	if to.Size < 0 || to.Check { // the stored record does not include all metadata
+	isDescribed := to.original != nil && to.original.HasCRC64 && to.original.ETag == from.Version.ETag
+	if isDescribed && to.Size < 0 && from.Version.Size >= 0 {
+		original = backend.Info{CRC64: to.original.CRC64, HasCRC64: true}
+		to.Size = from.Version.Size
+	} else if to.Size < 0 || to.Check { // the stored record does not include all metadata
 		req := from.At.Request()
 		req.Length = 0
 		req.Validator.ETag = `"` + from.Version.ETag + `"`
@@ -46,7 +50,7 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 		_ = resp.Body.Close() // the body is empty
 		original = resp.File
 		to.Size = resp.Size
-		if !to.inherits {
+		if to.original == nil {
 			to.Metadata = resp.Metadata()
 		}
 	}

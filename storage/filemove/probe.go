@@ -1,13 +1,18 @@
 package filemove
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"maps"
 	"strings"
+	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"godwit/internal/hostgate"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
@@ -21,6 +26,8 @@ const (
 	markerText   = "godwit checks whether two locations are the same. This file can be deleted.\n"
 	// markerTimeout is the timeout for removing a marker.
 	markerTimeout = 5 * time.Second
+	// maxLookups is how many paths are searched for a marker at a time.
+	maxLookups = 8
 )
 
 // Probe detects whether two locations are the same, such as a local folder and a server that exports it. It writes a
@@ -115,13 +122,25 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 	if !found && isTemporary(err) {
 		return probeResult{written: true, err: err}
 	}
-	for _, view := range views[1:] {
-		if !found {
-			// Ignore errors: these paths are guesses, and a server may return any error for a wrong one.
-			found, _ = isMarker(ctx, view)
-		}
-	}
+	found = found || isAnyMarker(ctx, views[1:], cmp.Or(views[0].At.Connections, maxLookups))
 	return probeResult{written: true, found: found, refused: !found && err != nil && !isMissing(err)}
+}
+
+// isAnyMarker reports whether one of the files is a marker. It ignores errors: the paths are guesses, and a server may
+// return any error for a wrong one.
+func isAnyMarker(ctx context.Context, views []File, concurrency int) bool {
+	var found atomic.Bool
+	var group errgroup.Group
+	group.SetLimit(concurrency)
+	for _, view := range views {
+		group.Go(panics.Func(ctx, func() error {
+			if is, _ := isMarker(ctx, view); is {
+				found.Store(true)
+			}
+			return nil
+		}))
+	}
+	return group.Wait() != nil || found.Load() // a panic has ruled out nothing
 }
 
 // Warn adds the location of any marker file that could not be removed to e, which is a move's warning or error. Both p

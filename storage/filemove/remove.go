@@ -156,6 +156,11 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 		}
 		renamed = err == nil
 	}
+	// Reading a small file finds it too, which saves a request to its server. Any other result is examined below.
+	onlyNeedsRead := c.Copy.Backend == nil && c.HasCRC64 && !c.At.Scheme().IsLocal()
+	if isSmall := renamed && before.Size <= backend.SmallFile; isSmall && onlyNeedsRead && c.compare(ctx, aside, before) == nil {
+		return c.takeAside(ctx, aside, before, true, dispose)
+	}
 
 	// Look for the file under its temporary name even if we did not just rename it, because an earlier attempt may
 	// have.
@@ -194,8 +199,8 @@ func (c *Copied) hasBrokenLink(ctx context.Context, aside File) bool {
 	return entry != nil && entry.Kind == content.Link
 }
 
-// takeAside calls dispose on a file that was set aside, or restores it. If identified is set, the version now proves
-// that the content is unchanged, so the file is not read.
+// takeAside calls dispose on a file that was set aside, or restores it. If identified is set, the content is known
+// to be unchanged, so the file is not read.
 //
 // It first checks the copy and the content, and calls dispose. After a permanent failure, it restores the file. If the
 // copy check failed, it then looks for the copy again, to distinguish a link to the source from a copy that is really

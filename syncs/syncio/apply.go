@@ -80,7 +80,7 @@ func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister)
 	a.reader = reader{page: p, attempt: at, preparer: &a.preparer, relister: again, transferred: hooks.Transferred}
 	a.verifier = verifier{page: p, attempt: at, reader: &a.reader, attributes: &a.attributes}
 	a.recovery = recovery{page: p, attempt: at, verifier: &a.verifier}
-	a.stability = stability{page: p, attempt: at, reader: &a.reader, recovery: &a.recovery}
+	a.stability = stability{page: p, attempt: at, reader: &a.reader, recovery: &a.recovery, learned: &s.learned}
 	a.copier = copier{
 		page:      p,
 		attempt:   at,

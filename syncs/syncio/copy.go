@@ -160,7 +160,11 @@ func (c *copier) copyOnServer(ctx context.Context, e *plan.Entry) (copied bool, 
 		c.attempt.maybeWritten = true
 		return false, nil
 	}
+	sameChecksum := e.Source.MD5() != "" && info.ETag == e.Source.ETag
 	c.succeedUnread(e, e.Source, info)
+	if sameChecksum { // the store computed both, so looking the objects up would prove nothing more
+		e.Synced.MarkProven()
+	}
 	return true, nil
 }
 

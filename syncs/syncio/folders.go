@@ -22,17 +22,19 @@ import (
 
 // Folders creates, updates and removes folders after a run has written all its files.
 type Folders struct {
-	// Waiting is called before each wait for a busy server. It may be nil.
+	// Waiting is called before each wait for a busy server, possibly concurrently. It may be nil.
 	Waiting WaitFunc
 
 	*pair
 	lister *Lister
 	guard  Guard
+	// concurrency is how many folders on a server are removed at a time.
+	concurrency int
 }
 
 // Folders returns the [Folders] that updates folders at the end of the run.
 func (s *Syncer) Folders(guard Guard) *Folders {
-	return &Folders{pair: s.pair, lister: s.Lister(), guard: guard}
+	return &Folders{pair: s.pair, lister: s.Lister(), guard: guard, concurrency: s.pool.Concurrency()}
 }
 
 const (

@@ -7,12 +7,17 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 
+	"golang.org/x/sync/errgroup"
+
+	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/plan"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -60,7 +65,6 @@ func (m move) isEmptied(l *Lister, err *errcode.Error) bool {
 // only folders that contained removed files, and never the source folder itself. A leftover folder is harmless, so an
 // error is reported only if the server stays busy.
 func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) []plan.FolderError {
-	x := f.source
 	if !f.rules.RemoveSourceDirs {
 		return nil
 	}
@@ -78,24 +82,51 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) []
 	for folder := range markers {
 		folders[folder] = true
 	}
+	levels := map[int][]string{}
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
-		if cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
-			break
-		}
-		err := f.removeEmpty(ctx, x, folder, f.Waiting)
-		if marker := markers[folder]; marker != nil && err == nil {
-			err = f.removeMarker(ctx, folder, marker)
-		}
-		switch {
-		case backend.IsBusy(err):
+		depth := strings.Count(folder, "/")
+		levels[depth] = append(levels[depth], folder)
+	}
+	for _, depth := range slices.Backward(slices.Sorted(maps.Keys(levels))) {
+		folder, err := f.removeLevel(ctx, levels[depth], markers)
+		if backend.IsBusy(err) {
 			return []plan.FolderError{{Folder: folder, Err: backend.AsError(err)}}
-		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
-			// If the server omits hidden files from this folder's listing, it does so in every folder, so skip the
-			// remaining folders.
-			return nil
+		}
+		if err != nil {
+			break
 		}
 	}
 	return nil
+}
+
+// removeLevel removes those of the source folders that are empty. On a server it removes several at a time, so none may
+// contain another. It returns an error, and its folder, only if no further folder should be tried.
+func (f *Folders) removeLevel(ctx context.Context, folders []string, markers map[string]*content.Version) (string, error) {
+	var stopped atomic.Pointer[string]
+	var group errgroup.Group
+	group.SetLimit(1)
+	if f.source.Scheme.HasHost() {
+		group.SetLimit(f.concurrency)
+	}
+	for _, folder := range folders {
+		group.Go(panics.Func(ctx, func() error {
+			if stopped.Load() != nil || cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
+				return nil
+			}
+			err := f.removeEmpty(ctx, f.source, folder, f.Waiting)
+			if marker := markers[folder]; marker != nil && err == nil {
+				err = f.removeMarker(ctx, folder, marker)
+			}
+			// If the server omits hidden files from this folder's listing, it does so in every folder.
+			hides := errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder)
+			if (hides || backend.IsBusy(err)) && stopped.CompareAndSwap(nil, &folder) {
+				return err
+			}
+			return nil
+		}))
+	}
+	err := group.Wait()
+	return *cmp.Or(stopped.Load(), new("")), err
 }
 
 // foldersAbove returns the folders that contain any of the paths, except for the root.

@@ -2,10 +2,12 @@ package syncio
 
 import (
 	"context"
+	"time"
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
+	"godwit/syncs/filetree"
 	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
@@ -16,6 +18,7 @@ type stability struct {
 	attempt  *attempt
 	reader   *reader
 	recovery *recovery
+	learned  *learned
 }
 
 // confirmStable waits until the source has been unchanged for the --stable-for period, and then checks its version
@@ -57,6 +60,9 @@ func (s *stability) awaitStable(ctx context.Context, e *plan.Entry) error {
 
 // postponeIfFresh postpones the entry unless its source has the planned version and is old enough.
 func (s *stability) postponeIfFresh(ctx context.Context, e *plan.Entry) error {
+	if s.isListedAsOld(e) {
+		return nil
+	}
 	// Do not use the listed time, which may be in another time zone than the server's clock.
 	info, err := s.source.Backend.Stat(ctx, s.source.At(e.Path))
 	if err != nil {
@@ -67,6 +73,9 @@ func (s *stability) postponeIfFresh(ctx context.Context, e *plan.Entry) error {
 		return s.leaveUnstable(ctx, e, now)
 	}
 	age, err := filemove.Age(ctx, s.source.movable(e.Path), &now)
+	if age > 0 {
+		s.learned.oldUntil.Store(new(now.ModTime.Add(age - s.rules.Stability.Period)))
+	}
 	if err != nil || age >= s.rules.Stability.Period {
 		return err
 	}
@@ -76,6 +85,15 @@ func (s *stability) postponeIfFresh(ctx context.Context, e *plan.Entry) error {
 		e.Observation = observed // or frequent runs would never move a file whose age is unknown
 	}
 	return err
+}
+
+// isListedAsOld reports whether the listing is enough to show that the source is old. That requires a small file whose
+// listed version is exact, because its copy is made only if the server still reports that version.
+func (s *stability) isListedAsOld(e *plan.Entry) bool {
+	until := s.learned.oldUntil.Load()
+	isChecked := e.Action == plan.Copy && e.Source.Size <= backend.SmallFile && filetree.Exact(e.Source)
+	isDated := !e.Source.ModTime.IsZero() && e.Source.Precision <= time.Second
+	return until != nil && isChecked && isDated && e.Source.ModTime.Add(time.Second).Before(*until)
 }
 
 // postponeIfChanged postpones the entry unless its source still has the planned version.

@@ -51,6 +51,8 @@ type learned struct {
 	delayed atomic.Bool
 	// keepsSlashes is set once the destination lists a key with an empty path element, such as "a//b".
 	keepsSlashes atomic.Bool
+	// oldUntil, if not nil, is a time on the source's clock that lies at least the --stable-for period in the past.
+	oldUntil atomic.Pointer[time.Time]
 }
 
 // New returns the Syncer for a run of a normalized spec whose URLs passed the access rules. It sends no requests. It

@@ -10,6 +10,9 @@ import (
 // Object holds the properties of an object version, other than its content, that a move preserves.
 type Object struct {
 	ETag string
+	// CRC64 is the CRC-64/NVME that the store computed, if HasCRC64 is set.
+	CRC64    uint64
+	HasCRC64 bool
 	// Metadata holds the user metadata keys in their original case.
 	Metadata Metadata
 	Attributes

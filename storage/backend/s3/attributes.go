@@ -30,7 +30,7 @@ func (s *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 	if err != nil {
 		return content.Object{}, backend.ReadError(err)
 	}
-	o := content.Object{ETag: info.ETag, Metadata: info.Metadata, MayDropTags: s.mayDropTags()}
+	o := content.Object{ETag: info.ETag, CRC64: info.CRC64, HasCRC64: info.HasCRC64, Metadata: info.Metadata, MayDropTags: s.mayDropTags()}
 	o.Redirect = header.Get(headerRedirect)
 	o.Class = header.Get(headerStorageClass)
 	o.Key = header.Get(headerKey)
