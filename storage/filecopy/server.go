@@ -35,9 +35,9 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 		return backend.Info{}, &storage.Error{Op: "copy", Name: from.At.Name(), Kind: storage.ErrUnsupported}
 	}
 	var original backend.Info
-	isDescribed := to.original != nil && to.original.HasCRC64 && to.original.ETag == from.Version.ETag
+	isDescribed := to.original != nil && to.original.ETag == from.Version.ETag
 	if isDescribed && to.Size < 0 && from.Version.Size >= 0 {
-		original = backend.Info{CRC64: to.original.CRC64, HasCRC64: true}
+		original = backend.Info{CRC64: to.original.CRC64, HasCRC64: to.original.HasCRC64}
 		to.Size = from.Version.Size
 	} else if to.Size < 0 || to.Check { // the stored record does not include all metadata
 		req := from.At.Request()

@@ -122,16 +122,19 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 	if !found && isTemporary(err) {
 		return probeResult{written: true, err: err}
 	}
-	found = found || isAnyMarker(ctx, views[1:], cmp.Or(views[0].At.Connections, maxLookups))
+	found = found || isAnyMarker(ctx, views[1:], views[0].At)
 	return probeResult{written: true, found: found, refused: !found && err != nil && !isMissing(err)}
 }
 
 // isAnyMarker reports whether one of the files is a marker. It ignores errors: the paths are guesses, and a server may
 // return any error for a wrong one.
-func isAnyMarker(ctx context.Context, views []File, concurrency int) bool {
+func isAnyMarker(ctx context.Context, views []File, server backend.Location) bool {
 	var found atomic.Bool
 	var group errgroup.Group
-	group.SetLimit(concurrency)
+	group.SetLimit(cmp.Or(server.Connections, maxLookups))
+	if server.Scheme().SSH { // a failed open needs a session to itself, and a login takes longer than all paths
+		group.SetLimit(1)
+	}
 	for _, view := range views {
 		group.Go(panics.Func(ctx, func() error {
 			if is, _ := isMarker(ctx, view); is {
@@ -176,7 +179,9 @@ func removeMarker(ctx context.Context, f File) error {
 // isMarker reports whether f exists and contains the marker text. It reads the file, because some servers report
 // success for any name.
 func isMarker(ctx context.Context, f File) (bool, error) {
-	resp, err := f.Backend.Open(ctx, f.At.Request())
+	req := f.At.Request()
+	req.KnownSize = int64(len(markerText))
+	resp, err := f.Backend.Open(ctx, req)
 	if err != nil {
 		return false, err
 	}

@@ -3,6 +3,7 @@ package fileserver
 import (
 	"context"
 	"iter"
+	"sync"
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
@@ -27,11 +28,13 @@ type Backend struct {
 	unguarded Operations
 	// clocks holds the last clock reading for each server, and the last failed attempt for each folder.
 	clocks *upload.Recent[clockReading]
+	// readingClock maps a server to a channel that is closed when the reading in progress ends.
+	readingClock *sync.Map
 }
 
 // NewBackend returns a Backend to be embedded in a protocol-specific client.
 func NewBackend(publisher Publisher, operations Operations) Backend {
-	return Backend{Publisher: publisher, unguarded: operations, clocks: new(upload.Recent[clockReading])}
+	return Backend{Publisher: publisher, unguarded: operations, clocks: new(upload.Recent[clockReading]), readingClock: new(sync.Map)}
 }
 
 // Stat implements [backend.Backend].

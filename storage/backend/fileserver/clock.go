@@ -22,6 +22,8 @@ import (
 const (
 	// clockLifetime is how long a clock reading is cached.
 	clockLifetime = 10 * time.Minute
+	// clockWait is how long to wait for a reading that is in progress.
+	clockWait = 5 * time.Second
 	// removalTimeout is the timeout for removing the temporary file used to read a server's clock.
 	removalTimeout = 10 * time.Second
 )
@@ -37,6 +39,20 @@ type clockReading struct {
 func (b *Backend) ClockOffset(ctx context.Context, at backend.Location) (offset time.Duration, known bool, err error) {
 	server := at.Account.Remote + " " + at.UserKey() + " " + place.OriginOf(at.URL())
 	folder := server + " " + path.Dir(at.Path())
+	// Let one of many files that start together read the clock for the others. Limit the wait, because the caller may
+	// hold the connection that the reading needs.
+	done := make(chan struct{})
+	defer close(done)
+	if other, busy := b.readingClock.LoadOrStore(server, done); busy {
+		otherDone, _ := other.(chan struct{})
+		select {
+		case <-otherDone:
+		case <-time.After(clockWait):
+		case <-ctx.Done():
+		}
+	} else {
+		defer b.readingClock.Delete(server)
+	}
 	for _, key := range []string{server, folder} {
 		if r, ok := b.clocks.Get(key); ok {
 			return r.offset, r.known, nil

@@ -248,8 +248,7 @@ func (c *Client) smallSize(ctx context.Context, req backend.Request, file downlo
 		found, err = r.stat(packetStat, file.path)
 		return err
 	})
-	isSmall := err == nil && found.size > 0 && found.size <= backend.SmallFile
-	return found.size, isSmall || errors.Is(err, fs.ErrNotExist) // opening the file reports any error
+	return found.size, err == nil && found.size > 0 && found.size <= backend.SmallFile // opening the file reports any error
 }
 
 // stalled returns the error for a server that stops making progress on a transfer.

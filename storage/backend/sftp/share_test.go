@@ -220,6 +220,29 @@ func TestSmallTransfersShareASession(t *testing.T) {
 	})
 }
 
+func TestFilesThatStartTogetherReadTheClockOnce(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		var created atomic.Int32
+		d.refuse = func(r sftptest.Request) sftptest.Status {
+			if r.Type == "open" {
+				faulttest.Hit(d.t)
+				created.Add(1)
+			}
+			return sftptest.OK
+		}
+		d.succeed(each(d.put("%d/f", 20), func(name string) error {
+			_, known, err := d.client.ClockOffset(d.t.Context(), d.at(name))
+			if !known {
+				return fmt.Errorf("%s: the clock is unknown: %w", name, err)
+			}
+			return nil
+		})...)
+		if created.Load() != 1 {
+			d.t.Errorf("%d files were created, want 1", created.Load())
+		}
+	})
+}
+
 func TestCostOfListing(t *testing.T) {
 	withDistant(t, true, func(d *distant) {
 		names := d.put("%02d/sub/f", 16)
