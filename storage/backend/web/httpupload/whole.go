@@ -47,9 +47,10 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 	reply, f := c.sender.Deliver(ctx, d, m)
 	if f != nil && !m.Fresh && f.Err.Code == errcode.Reset { // a closed idle connection must not cost a retry
 		m.Fresh = true
-		sent, unknown := f.Sent, f.Unknown
+		first := f
 		if reply, f = c.sender.Deliver(ctx, d, m); f != nil {
-			f.Sent, f.Unknown = f.Sent || sent, f.Unknown || unknown
+			f.Sent = f.Sent || first.Sent
+			f.Unknown = f.Unknown || first.Unknown
 		}
 	}
 	switch {
