@@ -138,6 +138,8 @@ func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 			return nil, badNetwork("client certificate and key do not match or are not in PEM format")
 		}
 		config.Certificates = []tls.Certificate{pair}
+		// With TLS 1.2, a server that needs the certificate only for some paths asks for it in a second handshake.
+		config.Renegotiation = tls.RenegotiateOnceAsClient
 	}
 	return config, nil
 }
