@@ -262,6 +262,31 @@ func TestMirrorsShareADownload(t *testing.T) {
 	}
 }
 
+func TestFailedMirrorIsTriedAgain(t *testing.T) {
+	for name, tt := range map[string]struct {
+		// failures is how many requests the mirror refuses. It gets from least to most requests.
+		failures, least, most int
+	}{
+		"busy for a moment": {1, 20, 40},
+		"always refuses":    {1000, 2, 6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				source, s := newSource(func(host string, n int) answer {
+					return answer{rate: fast, refuses: host == "b" && n <= tt.failures}
+				})
+				source.UseMirrors([]string{"a", "b"})
+				for range 10 {
+					download(t, source, s)
+				}
+				if n := s.requests["b"]; n < tt.least || n > tt.most {
+					t.Errorf("the requests are %v", s.requests)
+				}
+			})
+		})
+	}
+}
+
 func TestOnlyPreferredMirrorsAreUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source, s := newSource(func(string, int) answer { return answer{rate: fast} })

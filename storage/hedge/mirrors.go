@@ -17,16 +17,20 @@ const (
 	maxSources = 5
 	// minBusy is how long a source must have been sending before its rate counts.
 	minBusy = 300 * time.Millisecond
-	// A mirror that fails, or does not respond within mirrorTimeout, is avoided for avoidFor.
+	// A mirror that fails, or does not respond within mirrorTimeout, is avoided for minAvoid. It may merely have been
+	// busy. Each further failure in a row doubles that time, up to maxAvoid.
 	mirrorTimeout = 2 * time.Second
-	avoidFor      = time.Minute
+	minAvoid      = 2 * time.Second
+	maxAvoid      = time.Minute
 )
 
 // mirror is one of a download's sources.
 type mirror struct {
-	url        string
-	isFirst    bool
-	avoidUntil time.Time
+	url     string
+	isFirst bool
+	// The mirror is avoided for the time avoidFor after failed.
+	failed   time.Time
+	avoidFor time.Duration
 	// latest is the pass of the latest response, or nil.
 	latest *hostgate.Pass
 	// requests counts the requests in progress, and bodies those that have a response.
@@ -75,7 +79,7 @@ func (s *Source) choose(isRetry bool) *mirror {
 		highest = max(highest, m.rate(0))
 	}
 	usable := slices.DeleteFunc(slices.Clone(s.mirrors), func(m *mirror) bool {
-		return !m.isFirst && (time.Now().Before(m.avoidUntil) || (isRetry && m.bytes == 0))
+		return !m.isFirst && (time.Since(m.failed) < m.avoidFor || (isRetry && m.bytes == 0))
 	})
 	offer := func(m *mirror) float64 { return m.rate(highest) / float64(m.requests+1) }
 	best := slices.MaxFunc(usable[:min(len(usable), maxSources)], func(a, b *mirror) int { return cmp.Compare(offer(a), offer(b)) })
@@ -198,11 +202,15 @@ func (b *mirrorBody) end(failed bool) {
 		return
 	}
 	b.ended = true
-	b.from.requests--
+	m := b.from
+	m.requests--
 	if b.ReadCloser != nil {
-		b.from.addBodies(-1)
+		m.addBodies(-1)
 	}
-	if failed && b.ctx.Err() == nil {
-		b.from.avoidUntil = time.Now().Add(avoidFor)
+	if !failed {
+		m.avoidFor = min(m.avoidFor, minAvoid)
+	} else if b.ctx.Err() == nil {
+		m.failed = time.Now()
+		m.avoidFor = min(max(2*m.avoidFor, minAvoid), maxAvoid)
 	}
 }
