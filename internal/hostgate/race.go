@@ -39,20 +39,19 @@ type Race[T any] struct {
 	mu      sync.Mutex // guards the fields below
 	timer   *time.Timer
 	waited  time.Duration
-	repeats []*repeat
+	repeats []*repeat[T]
 	// ended is set once the original request has ended, and decided once a request has won. winner is nil unless that
 	// is a repeat.
 	ended, decided bool
-	winner         *repeat
-	response       T
+	winner         *repeat[T]
 	// fallback is the first repeat whose response is a fallback. That response is held until the race ends.
-	fallback         *repeat
-	fallbackResponse T
+	fallback *repeat[T]
 }
 
-type repeat struct {
-	call   *call
-	cancel context.CancelFunc
+type repeat[T any] struct {
+	call     *call
+	cancel   context.CancelFunc
+	response T
 }
 
 // MayRepeat reports whether p's call allows [StartRace]. The caller must know that the request is safe to repeat.
@@ -83,40 +82,36 @@ func (r *Race[T]) tick() {
 	}
 	// The repeat gets a call of its own, so that it becomes the call's latest request only if it wins.
 	c := r.first.call
-	one := &repeat{call: &call{Call: c.Call, gates: c.gates, outer: c.outer, works: c.works}}
+	one := &repeat[T]{call: &call{Call: c.Call, gates: c.gates, outer: c.outer, works: c.works}}
 	ctx, cancel := context.WithCancel(ForRepeat(context.WithValue(r.ctx, callKey{}, one.call)))
 	one.cancel = cancel
 	r.repeats = append(r.repeats, one)
 	r.running.Go(panics.Guard(ctx, func() {
-		if response, ok := r.Send(ctx); ok && !r.offer(one, response) {
-			r.Discard(response)
+		var ok bool
+		if one.response, ok = r.Send(ctx); ok && !r.offer(one) {
+			r.Discard(one.response)
 		}
 	}))
 }
 
 // offer makes a repeat the winner or the fallback, unless there already is one. It reports whether it kept the response.
-func (r *Race[T]) offer(one *repeat, response T) bool {
+func (r *Race[T]) offer(one *repeat[T]) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case r.decided:
-		return false
-	case r.IsFallback == nil || !r.IsFallback(response):
-		r.win(one, response)
-		return true
+	case r.IsFallback == nil || !r.IsFallback(one.response):
+		r.win(one)
 	case r.fallback == nil:
 		r.fallback = one
-		r.fallbackResponse = response
-		return true
 	}
-	return false
+	return one == r.winner || one == r.fallback
 }
 
-// win ends the race in favor of a repeat. The caller must hold r.mu.
-func (r *Race[T]) win(one *repeat, response T) {
+// win ends the race in favor of a repeat. The caller must hold r.mu while repeats are running.
+func (r *Race[T]) win(one *repeat[T]) {
 	r.decided = true
 	r.winner = one
-	r.response = response
 	r.first.call.latest.Store(one.call.latest.Load())
 	r.Abort(context.Canceled)
 	r.cancelLosers()
@@ -147,19 +142,15 @@ func (r *Race[T]) Finish(succeeded bool) (response T, won bool) {
 	r.cancelLosers()
 	r.mu.Unlock()
 	r.running.Wait()
-	r.settleFallback()
-	return r.response, r.winner != nil
-}
-
-// settleFallback makes the fallback the winner if no request succeeded, and otherwise discards it.
-func (r *Race[T]) settleFallback() {
-	r.mu.Lock()
-	isNeeded := r.fallback != nil && !r.decided
-	if isNeeded {
-		r.win(r.fallback, r.fallbackResponse)
+	switch {
+	case r.fallback == nil:
+	case r.decided:
+		r.Discard(r.fallback.response)
+	default:
+		r.win(r.fallback)
 	}
-	r.mu.Unlock()
-	if r.fallback != nil && !isNeeded {
-		r.Discard(r.fallbackResponse)
+	if r.winner == nil {
+		return response, false
 	}
+	return r.winner.response, true
 }
