@@ -75,6 +75,10 @@ func (w *Window) Size() int { return minRequests + int(w.earned+w.headroom) }
 // Congested reports whether congestion has recently limited the window.
 func (w *Window) Congested() bool { return w.updated.Sub(w.congested) < trafficDecay }
 
+// Recovering is like [Window.Congested], but also true while the window grows slowly after congestion. A link that
+// stays full alternates between the two states.
+func (w *Window) Recovering() bool { return w.Congested() || w.updated.Sub(w.congested) < w.recovery }
+
 // Complete records that a request succeeded. requests is the number of requests in progress.
 func (w *Window) Complete(requests int) {
 	w.grow(completionGrowth, requests)

@@ -116,9 +116,10 @@ func (p *Pass) evictIdle(pool any) bool {
 	for _, l := range p.limiters {
 		applies := l != &p.login.limiter || p.login.limitsConns
 		allowed := l.allowedConns()
-		if p.isStream && !l.Stated {
-			// Streams that fall back to HTTP/1.1 take turns on the connections that they were admitted for.
-			allowed = max(l.Connections, 1)
+		if !l.Stated {
+			// When streams fall back to HTTP/1.1, the load exceeds the limit. The requests then take turns on the
+			// connections that they were admitted for.
+			allowed = min(allowed, max(l.Connections, p.allowedConns, 1))
 		}
 		if applies && l.counts(p) && !l.closeIdle(allowed-1, pool) {
 			return false

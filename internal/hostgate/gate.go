@@ -254,6 +254,9 @@ func (g *gate) admit(p *Pass, now time.Time) {
 	for _, l := range p.limiters {
 		l.admit(p, now)
 	}
+	if !p.isStream {
+		p.allowedConns = g.shared.allowedConns()
+	}
 	g.rank = max(g.rank, p.rank)
 	if p.class == Ahead {
 		p.login.ahead = append(p.login.ahead, p)

@@ -29,7 +29,8 @@ func (j *Job) Set(priority int, created time.Time) { j.origin.Store(&origin{prio
 // Repeats returns how many of the job's requests were sent again because they were late or slow.
 func (j *Job) Repeats() int64 { return j.repeats.Load() }
 
-func countRepeat(ctx context.Context) {
+// CountRepeat adds a request to the [Job.Repeats] of ctx's job, if it has one.
+func CountRepeat(ctx context.Context) {
 	if j, ok := ctx.Value(jobKey{}).(*Job); ok {
 		j.repeats.Add(1)
 	}

@@ -51,6 +51,8 @@ type Pass struct {
 	body int
 	// isStream is set while the request counts as a stream.
 	isStream bool
+	// allowedConns is how many connections the host could have when the request was admitted, or 0 for a stream.
+	allowedConns int
 	// check is nil unless the request is a write under [WithCheckedWrites].
 	check *check
 	// beforeGET and isLookup are set if the context comes from [BeforeGET] or [ForLookup].
@@ -118,7 +120,8 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	}
 	followsCheck := p.check != nil && !p.check.used.Swap(true)
 	p.origin = originOf(ctx)
-	p.isRepeat = IsRepeat(ctx)
+	class := classValueOf(ctx)
+	p.isRepeat = class != nil && class.isRepeat
 	p.isLookup = ctx.Value(lookupKey{}) != nil
 	p.beforeGET = ctx.Value(beforeGETKey{}) != nil
 	p.unreadSince.Store(awaitsServer)
@@ -136,7 +139,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		return p, nil
 	}
 	if p.declines() {
-		classValueOf(ctx).declined.Store(true)
+		class.declined.Store(true)
 		p.Leave()
 		return nil, errNoCapacity
 	}

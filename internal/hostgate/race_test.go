@@ -131,6 +131,19 @@ func TestLateRequestIsNotRepeated(t *testing.T) {
 			p.Respond(ctx, &http.Response{StatusCode: http.StatusTooManyRequests, Body: http.NoBody}, 0)
 		}),
 		"full link": usual(func(r *racer) { r.congest() }),
+		"link that was full a moment ago": usual(func(r *racer) {
+			r.congest()
+			w := &r.gates[r.call.Host].window
+			for range 10 {
+				time.Sleep(250 * time.Millisecond)
+				w.Update(time.Now(), congestion.Sample{Bytes: 1e6, Losses: 500}, congestion.Load{})
+			}
+			time.Sleep(5 * time.Second)
+			w.Update(time.Now(), congestion.Sample{}, congestion.Load{})
+			if w.Congested() {
+				r.t.Error("the window is still congested")
+			}
+		}),
 	} {
 		t.Run(name, inBubble(func(t *testing.T) {
 			r := newRacer(t)
@@ -147,6 +160,21 @@ func (r *racer) congest() {
 	r.EnableWindow()
 	r.window.nextSample = time.Now().Add(time.Hour)
 	r.gates[r.call.Host].window.Update(time.Now(), congestion.Sample{Bytes: 1e6, Losses: 500}, congestion.Load{})
+}
+
+func TestConnectionKnowsWhetherItsLinkIsFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRacer(t)
+		ctx := r.Context(t.Context(), r.call)
+		p, _ := Enter(ctx, Request{})
+		c, _ := p.AwaitConn(ctx, nil)
+		p.Leave()
+		before := c.LinkIsFull()
+		r.congest()
+		if after := c.LinkIsFull(); before || !after {
+			t.Errorf("the link is full: %t before losses, %t after them", before, after)
+		}
+	})
 }
 
 func TestRepeatsHaveABudget(t *testing.T) {

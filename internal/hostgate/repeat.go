@@ -82,19 +82,12 @@ func ForRepeat(ctx context.Context) context.Context {
 	return context.WithValue(ctx, classKey{}, &classValue{class: Extra, isRepeat: true})
 }
 
-// IsRepeat reports whether ctx comes from [ForRepeat].
-func IsRepeat(ctx context.Context) bool {
-	v := classValueOf(ctx)
-	return v != nil && v.isRepeat
-}
-
 // welcomesRepeats reports whether nothing suggests that p's host or the link to it needs fewer requests.
 func (p *Pass) welcomesRepeats(now time.Time) bool {
 	g := p.gate
 	isLimited := func(l *limiter) bool { return l.RequestRate > 0 || (l.Stated && len(l.holders) >= l.Connections) }
 	refused := g.refusals.lastMinute(now) > 0 || p.login.learner.Throttled() || p.login.pause.Until().After(now)
-	linkIsFull := g.all.window != nil && (g.all.window.Congested() || g.window.Congested())
-	return !refused && !linkIsFull && !slices.ContainsFunc(p.limiters, isLimited)
+	return !refused && !g.linkIsFull(now) && !slices.ContainsFunc(p.limiters, isLimited)
 }
 
 // MayResend reports whether the host and the link allow canceling p's request for being slow, and sending it again. The
@@ -103,12 +96,9 @@ func (p *Pass) MayResend() bool {
 	if p == nil {
 		return true
 	}
-	all := p.gate.all
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	now := time.Now()
-	all.window.sample(all, now) // nothing else does while only the slow request is left
-	return p.welcomesRepeats(now)
+	p.gate.all.mu.Lock()
+	defer p.gate.all.mu.Unlock()
+	return p.welcomesRepeats(time.Now())
 }
 
 // reserveRepeat reports whether a request that has waited so long for its response is late and may be repeated, and if
@@ -123,7 +113,7 @@ func (p *Pass) reserveRepeat(ctx context.Context, waited time.Duration) bool {
 	}
 	h.requestCredit--
 	p.gate.all.repeats.Late.Add(1)
-	countRepeat(ctx)
+	CountRepeat(ctx)
 	return true
 }
 
@@ -180,7 +170,7 @@ func (p *Pass) ReserveTrial(ctx context.Context) bool {
 	}
 	h.byteCredit -= trialDeposit
 	p.gate.all.repeats.Slow.Add(1)
-	countRepeat(ctx)
+	CountRepeat(ctx)
 	return true
 }
 

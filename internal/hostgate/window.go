@@ -329,3 +329,18 @@ func (w *nodeWindow) isCongested(g *gate) bool {
 	h := &g.window
 	return w != nil && ((h.inLine && w.Congested()) || (h.requests >= h.Size() && h.Congested()))
 }
+
+// linkIsFull reports whether the link to the host is so busy that it can delay any response, and silence a connection
+// for many seconds.
+func (g *gate) linkIsFull(now time.Time) bool {
+	w := g.all.window
+	w.sample(g.all, now) // nothing else does while no request begins or ends
+	return w != nil && (w.Recovering() || g.window.Recovering())
+}
+
+// LinkIsFull reports whether congestion may explain why a connection from [Pass.AwaitConn] is silent.
+func (c *Conn) LinkIsFull() bool {
+	c.all.mu.Lock()
+	defer c.all.mu.Unlock()
+	return c.gate.linkIsFull(time.Now())
+}

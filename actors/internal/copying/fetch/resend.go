@@ -55,6 +55,7 @@ func (s resendingSink) Commit(ctx context.Context) (backend.Part, error) {
 		if !canceled {
 			return part, err
 		}
+		hostgate.CountRepeat(ctx)
 	}
 }
 

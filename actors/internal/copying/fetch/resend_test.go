@@ -153,8 +153,8 @@ func TestSlowPartIsSentAgain(t *testing.T) {
 				if took := time.Since(began); test.within > 0 && took > test.within {
 					t.Errorf("it took %v, want at most %v", took, test.within)
 				}
-				if store.resent != test.want {
-					t.Errorf("%d parts were sent again, want %d", store.resent, test.want)
+				if counted := int(r.run.Job.Repeats()); store.resent != test.want || counted != test.want {
+					t.Errorf("%d parts were sent again and %d counted, want %d", store.resent, counted, test.want)
 				}
 				if err := r.stored(); err != nil {
 					t.Fatal(err)
