@@ -30,7 +30,7 @@ type Attempts struct {
 // Begin starts an attempt. Call it before [Exchange.Enter].
 func (a *Attempts) Begin(x *Exchange) {
 	a.last = x
-	x.mayStream = a.SmallRead && a.streams < maxStreamAttempts
+	x.mayStream = a.SmallRead && a.streams < maxStreamAttempts && !isUnverified(x.Context) // a wrong password must not be resent
 	x.resent.Store(a.wrote)
 }
 

@@ -1,7 +1,6 @@
 package network
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"net"
@@ -66,27 +65,27 @@ func (h *streamHost) adopt(ctx context.Context, config *Config, address string, 
 	c := &streamConn{ClientConn: client, socket: conn.Conn, counted: conn.counted}
 	passOf(ctx).Share(c.counted)
 	c.counted.Opened(Socket(c.socket))
-	h.watch(c)
+	h.watch(c, watchInterval)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.prune()
 	h.conns = append(h.conns, c)
-	h.firstConn = cmp.Or(h.firstConn, time.Now())
 }
 
 // watch closes a connection once it is silent, so that its requests are sent again. It counts bytes rather than
-// responses to pings, which a slow link delays. A large response has the usual timeouts, because it may not be resumable.
-func (h *streamHost) watch(c *streamConn) {
+// responses to pings, which a slow link delays. The usual timeouts apply to a large response, which may not be resumable,
+// and on a full link, where TCP pauses after repeated losses. age is how old the connection will be at the next check.
+func (h *streamHost) watch(c *streamConn, age time.Duration) {
 	time.AfterFunc(watchInterval, panics.Guard(context.Background(), func() {
 		below, _ := c.socket.NetConn().(*underTLS)
-		isSilent := !below.received.Swap(false) && c.large.Load() == 0
+		isSilent := !below.received.Swap(false) && c.large.Load() == 0 && !c.counted.LinkIsFull()
 		switch {
 		case c.Err() != nil:
-		case isSilent, h.answersOnlyHTTP1():
+		case isSilent, h.answersOnlyHTTP1(age):
 			h.avoid()
 			_ = below.Close()
 		default:
-			h.watch(c)
+			h.watch(c, age+watchInterval)
 		}
 	}))
 }

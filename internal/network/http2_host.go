@@ -60,9 +60,8 @@ type streamHost struct {
 	dialing atomic.Int32
 
 	mu sync.Mutex
-	// conns is ordered by age. firstConn is when the first one ever was opened.
-	conns     []*streamConn
-	firstConn time.Time
+	// conns is ordered by age.
+	conns []*streamConn
 	// responses counts the successful responses of either protocol. meanSize is their recent size in bytes.
 	responses int
 	meanSize  int64
@@ -111,11 +110,13 @@ func (h *streamHost) isRejection(status int) bool {
 	return false
 }
 
-// answersOnlyHTTP1 reports whether the host has answered requests, but none over HTTP/2 within muteAfter.
-func (h *streamHost) answersOnlyHTTP1() bool {
+// answersOnlyHTTP1 reports whether the host has answered requests, but none over HTTP/2, although a connection of the
+// given age has had muteAfter to do so or another one was given up.
+func (h *streamHost) answersOnlyHTTP1(age time.Duration) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.responses > 0 && h.maxStreams == 0 && time.Since(h.firstConn) >= muteAfter
+	isOverdue := age >= muteAfter || time.Now().Before(h.avoidUntil)
+	return isOverdue && h.responses > 0 && h.maxStreams == 0
 }
 
 // observe records a response, and returns how many streams the host should get at once: never more than it allows on a

@@ -19,15 +19,11 @@ import (
 const maxReread = 8 << 20
 
 // isSmallRead reports whether a request may use HTTP/2: it is a lookup, a listing, or for a whole file that is not known
-// to be large.
+// to be large. It must be safe to repeat, because a stream can be lost through no fault of its own.
 func isSmallRead(req *backend.Request, h *hop) bool {
-	if !place.SchemeNamed(h.url.Scheme).TLS {
-		return false
-	}
-	if h.method == http.MethodGet {
-		return req.Offset == 0 && req.Length < 0 && max(req.Size, req.KnownSize) <= network.SmallResponse
-	}
-	return h.method == http.MethodHead || h.method == "PROPFIND"
+	isSmallFile := req.Offset == 0 && req.Length < 0 && max(req.Size, req.KnownSize) <= network.SmallResponse
+	isSmall := isSmallFile || h.method != http.MethodGet
+	return isSmall && place.SchemeNamed(h.url.Scheme).TLS && isRepeatable(req, h)
 }
 
 // fallbackBody is the body of an HTTP/2 response. If its stream is lost, it continues with the response to the same
@@ -40,10 +36,9 @@ type fallbackBody struct {
 	reopen func() io.Reader
 	cancel context.CancelFunc
 	second io.Reader
-	// read and hash describe the bytes that came from first. err is the error that ended it.
+	// read and hash describe the bytes that came from first.
 	read int64
 	hash *xxhash.Digest
-	err  error
 }
 
 // withFallback returns the body of r, which x has received over HTTP/2, as a [fallbackBody].
@@ -81,9 +76,6 @@ func (b *fallbackBody) Read(p []byte) (int, error) {
 	if b.second != nil {
 		return b.second.Read(p)
 	}
-	if b.err != nil {
-		return 0, b.err
-	}
 	n, err := b.first.Read(p)
 	b.read += int64(n)
 	if b.read > maxReread {
@@ -93,24 +85,22 @@ func (b *fallbackBody) Read(p []byte) (int, error) {
 	if err != nil && b.stream.StreamLost() && b.fallBack() {
 		return n, nil
 	}
-	b.err = err
 	return n, err
 }
 
 // fallBack opens the second response and skips the bytes that were already read. It reports whether they are the same.
+// If not, it prevents further attempts, and the first body keeps returning its error.
 func (b *fallbackBody) fallBack() bool {
 	_ = b.first.Close()
-	second := b.reopen()
-	if second == nil {
-		return false
+	if second := b.reopen(); second != nil {
+		hash := xxhash.New()
+		if _, err := io.CopyN(hash, second, b.read); err == nil && hash.Sum64() == b.hash.Sum64() {
+			b.second = second
+			return true
+		}
 	}
-	hash := xxhash.New()
-	if _, err := io.CopyN(hash, second, b.read); err != nil || hash.Sum64() != b.hash.Sum64() {
-		b.cancel()
-		return false
-	}
-	b.second = second
-	return true
+	b.cancel()
+	return false
 }
 
 // Close implements io.Closer.

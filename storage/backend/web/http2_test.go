@@ -227,6 +227,8 @@ func TestOnlySmallReadsShareConnections(t *testing.T) {
 		"only HTTP/1.1":   {&site{onlyHTTP1: true}, 150, conns, false},
 		"ranges":          {&site{change: func(r *backend.Request) { r.Offset = 1 }}, 100, conns, false},
 		"listed as large": {&site{change: func(r *backend.Request) { r.KnownSize = 1 << 20 }}, 100, conns, false},
+		"one-time link":   {&site{change: func(r *backend.Request) { r.URL += "?ticket=1" }}, 100, conns, false},
+		"signed link":     {&site{change: func(r *backend.Request) { r.URL += "?Signature=1" }}, 300, streams, true},
 		"POST":            {&site{change: func(r *backend.Request) { r.Method = http.MethodPost }}, 100, conns, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -301,8 +303,7 @@ func TestBrokenHTTP2FailsNoFile(t *testing.T) {
 				s.start(t)
 				began := time.Now()
 				s.mustGetAll(t, 160)
-				// Requests that need a connection of their own may briefly exceed the default limit, but not all streams may.
-				if _, open, _ := s.conns.counts(); faults.Load() == 0 || open > 2*hostlimit.ServerConnections || time.Since(began) > 18*time.Second {
+				if _, open, _ := s.conns.counts(); faults.Load() == 0 || open > hostlimit.ServerConnections || time.Since(began) > 18*time.Second {
 					t.Errorf("%d faults and %d connections in %v", faults.Load(), open, time.Since(began))
 				}
 			})
@@ -357,6 +358,24 @@ func TestSlowResponseKeepsItsStream(t *testing.T) {
 	})
 }
 
+func TestPasswordIsNotTriedOverHTTP2(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &site{change: func(r *backend.Request) { r.Headers = []place.Header{place.LoginHeader("bob:wrong")} }}
+		s.fault = func(w http.ResponseWriter, _ *http.Request, _ []byte) bool {
+			w.WriteHeader(http.StatusForbidden)
+			return true
+		}
+		s.start(t)
+		// Another request is in progress, or the first one would not be offered HTTP/2 anyway.
+		other, _ := hostgate.Enter(s.gates.Context(t.Context(), hostgate.Call{Host: siteHost}), hostgate.Request{})
+		defer other.Leave()
+		err := s.get(t, "/0")
+		if _, _, all := s.requests.counts(); all != 1 || code(err) != errcode.Status {
+			t.Errorf("the password was sent %d times: %v", all, err)
+		}
+	})
+}
+
 func TestRefusedConnectionsLowerTheLimit(t *testing.T) {
 	for _, onlyHTTP1 := range []bool{false, true} {
 		for _, most := range []int{1, 4, 10} {
@@ -366,8 +385,8 @@ func TestRefusedConnectionsLowerTheLimit(t *testing.T) {
 					s.start(t)
 					s.mustGetAll(t, 20*most)
 					_, peak, _ := s.requests.counts()
-					// All requests may have dialed before the first refusal arrives, and the first to be refused dial again.
-					if s.refused.Load() > 2*hostlimit.ServerConnections || (!onlyHTTP1 && most > 1 && peak <= most) {
+					// All requests may have dialed before the first refusal arrives, and the first few to be refused dial again.
+					if s.refused.Load() > hostlimit.ServerConnections+8 || (!onlyHTTP1 && most > 1 && peak <= most) {
 						t.Errorf("%d refused connections, and %d requests at once", s.refused.Load(), peak)
 					}
 					s.firewall = nil
