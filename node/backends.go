@@ -49,6 +49,7 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 		Gates:     n.gates,
 		Namespace: rules.Namespace(),
 	}
+	r.RulesForMany = func() func(string) *errcode.Error { return urlRules(rules.ForMany()) }
 	r.Register(files.Bind, "file")
 	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), routes, objects)), "s3")
 	webClient := web.New(routes)

@@ -21,6 +21,9 @@ type Driver func(at Location, guard Guard) (Backend, error)
 type Resolver struct {
 	// Rules returns an error for a URL that users are not allowed to access. If Rules is nil, all URLs are allowed.
 	Rules func(url string) *errcode.Error
+	// RulesForMany returns a function like Rules that examines each folder and each of the node's own files only once. The
+	// function must not outlive one call of the API. RulesForMany is required for removing files.
+	RulesForMany func() func(url string) *errcode.Error
 	// Reaches, if not nil, returns an error if this process would resolve a location differently than the client that
 	// requested it.
 	Reaches func(place.Place) error

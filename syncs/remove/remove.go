@@ -40,7 +40,7 @@ func Entries(ctx context.Context, backends *backend.Resolver, at backend.Locatio
 	}
 	r := &remover{
 		tree:     tree,
-		rules:    backends.Rules,
+		rules:    backends.RulesForMany(),
 		pool:     &filework.Pool{Trees: []*filetree.Tree{tree}, Connections: tree.Connections},
 		planned:  planned,
 		failures: make([]*errcode.Error, len(planned)),
@@ -80,7 +80,7 @@ func inOrder(planned []backend.Info) [][]int {
 // remover removes the planned entries of a tree.
 type remover struct {
 	tree *filetree.Tree
-	// rules applies the access rules to a URL; see [backend.Resolver.Rules]. It may be nil.
+	// rules applies the access rules to a URL; see [backend.Resolver.RulesForMany].
 	rules   func(url string) *errcode.Error
 	pool    *filework.Pool
 	planned []backend.Info
@@ -149,10 +149,8 @@ func (r *remover) checkPath(info backend.Info, name string) error {
 	if r.tree.Local != nil && !info.Dir && info.Version().Kind == content.Link {
 		checked, _ = place.ParentURL(checked)
 	}
-	if r.rules != nil {
-		if e := r.rules(checked); e != nil {
-			return e
-		}
+	if e := r.rules(checked); e != nil {
+		return e
 	}
 	return r.tree.CheckDispensable(info.Path)
 }

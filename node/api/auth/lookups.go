@@ -24,6 +24,12 @@ func WithSharedLookups(ctx context.Context) context.Context {
 	return context.WithValue(ctx, lookupsKey{}, &lookups{})
 }
 
+// ForMany returns rules that share their lookups, like those of [WithSharedLookups].
+func (r Rules) ForMany() Rules {
+	r.lookups = &lookups{}
+	return r
+}
+
 func lookupsOf(ctx context.Context) *lookups {
 	l, _ := ctx.Value(lookupsKey{}).(*lookups)
 	return l
@@ -45,16 +51,21 @@ func statOrNil(path string) fs.FileInfo {
 	return info
 }
 
-// existingPart returns the longest leading part of path that exists, with symbolic links resolved. For a file that does
-// not exist, the result is cached by parent folder.
+// existingPart returns the longest leading part of path that exists, with symbolic links resolved. It resolves each parent
+// folder once. For a file that exists, it checks that the parent has not been replaced since, for example by a symlink.
 func (l *lookups) existingPart(path string) string {
-	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+	if l == nil {
 		return existingPart(path)
 	}
-	if l == nil {
-		return existingPart(filepath.Dir(path))
+	folder := filepath.Dir(path)
+	resolved := l.resolved.get(folder, existingPart)
+	switch info, err := os.Lstat(path); {
+	case errors.Is(err, fs.ErrNotExist):
+		return resolved
+	case err == nil && info.Mode().IsRegular() && os.SameFile(statOrNil(folder), l.stat(resolved)):
+		return filepath.Join(resolved, filepath.Base(path))
 	}
-	return l.resolved.get(filepath.Dir(path), existingPart)
+	return existingPart(path)
 }
 
 // existingPart returns the longest leading part of a path that exists, with symbolic links resolved.

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -62,5 +63,33 @@ func TestSharedLookups(t *testing.T) {
 	}
 	if rules.Check(WithSharedLookups(t.Context()), downloadTo(filepath.Join(out, "0"))) == nil {
 		t.Error("a later call does not see that the folder has become a link")
+	}
+}
+
+func TestRulesForManyProtectTheSameFiles(t *testing.T) {
+	top := t.TempDir()
+	at := func(path string) string { return filepath.Join(top, path) }
+	if err := errors.Join(
+		os.Mkdir(at("state"), 0o700), os.Mkdir(at("out"), 0o700),
+		os.WriteFile(at("state/log"), nil, 0o600), os.WriteFile(at("key"), nil, 0o600), os.WriteFile(at("out/log"), nil, 0o600),
+		os.Link(at("key"), at("out/hard")), os.Symlink(at("key"), at("out/soft")), os.Symlink(at("state"), at("out/folder")),
+	); err != nil {
+		t.Fatal(err)
+	}
+	rules := Rules{Personal: true, Private: []string{at("state"), at("key")}}.ForMany()
+	denies := func(path string) bool { return rules.CheckURL(place.FileURL(at(path))) != nil }
+	for _, path := range []string{"key", "state/log", "out/hard", "out/soft", "out/folder/log"} {
+		if !denies(path) {
+			t.Errorf("%s is allowed", path)
+		}
+	}
+	if denies("out/log") {
+		t.Error("an ordinary file is denied")
+	}
+	if err := errors.Join(os.Rename(at("out"), at("former")), os.Symlink(at("state"), at("out"))); err != nil {
+		t.Fatal(err)
+	}
+	if !denies("out/log") {
+		t.Error("a file is allowed after its folder was replaced by a symlink to the state")
 	}
 }

@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,8 +24,9 @@ func (r Rules) Hidden(folderURL string) func(path string) bool {
 	}
 	top := existingPart(folder.Path())
 	hidden := map[string]bool{}
+	var folders memo[string]
 	for _, private := range r.reserved() {
-		for _, name := range namesOf(private) {
+		for _, name := range namesOf(private, &folders) {
 			if path, err := filepath.Rel(top, name); err == nil && filepath.IsLocal(path) {
 				hidden[filepath.ToSlash(path)] = true
 			}
@@ -36,17 +36,17 @@ func (r Rules) Hidden(folderURL string) func(path string) bool {
 }
 
 // namesOf returns the paths under which a file can appear in a listing: its own path and, if it is a symbolic link, the
-// target's path. The file need not exist yet.
-func namesOf(file string) []string {
+// target's path. The file need not exist yet. folders caches resolved folders, because most of the node's files are in one.
+func namesOf(file string, folders *memo[string]) []string {
 	absolute, err := filepath.Abs(file)
 	if err != nil || file == "" {
 		return nil
 	}
-	resolve := func(path string) string {
-		resolved, _ := filepath.EvalSymlinks(path) // "" if it does not exist
-		return cmp.Or(resolved, path)
+	own := filepath.Join(folders.get(filepath.Dir(absolute), resolve), filepath.Base(absolute))
+	if _, err := os.Readlink(own); err != nil {
+		return []string{own, absolute}
 	}
-	return []string{filepath.Join(resolve(filepath.Dir(absolute)), filepath.Base(absolute)), resolve(absolute)}
+	return []string{own, resolve(absolute)}
 }
 
 // NeedsLink reports whether path is a symbolic link that must not be removed, because the node's own files or another
@@ -77,7 +77,7 @@ func leadsThrough(path string, link os.FileInfo, seen map[string]bool) bool {
 		if err != nil {
 			continue
 		}
-		name := namesOf(at)[0]
+		name := filepath.Join(resolve(filepath.Dir(at)), filepath.Base(at))
 		if seen[name] {
 			continue
 		}
