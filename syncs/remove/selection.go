@@ -10,6 +10,7 @@ import (
 	"godwit/storage/backend/walk"
 	"godwit/syncs/filetree"
 	"godwit/syncs/filter"
+	"godwit/syncs/internal/filework"
 	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
@@ -55,6 +56,9 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 		if err := s.safeguard(ctx, tree); err != nil {
 			return err
 		}
+		if s.namesFiles() && !tree.Scheme.ServesFiles() { // on a server, only a listing tells symlinks from files
+			return s.lookUpFiles(ctx, backends, tree, send)
+		}
 		return p.list(ctx, false)
 	}
 	var info backend.Info
@@ -89,6 +93,45 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 	}
 	info.Path = ""
 	return send(info, nil)
+}
+
+// namesFiles reports whether the selection is only a list of file paths.
+func (s Selection) namesFiles() bool {
+	rest := s.Wildcard
+	rest.Files = nil
+	isFiltered := rest.Restricts() || s.Spec.Filter.Restricts()
+	return !isFiltered && !s.Recursive && !s.Wildcard.ListsFolders()
+}
+
+// lookUpFiles sends the named files without listing their folders, which may be huge. Like a listing, it omits those
+// that are missing or hidden.
+func (s Selection) lookUpFiles(ctx context.Context, backends *backend.Resolver, tree *filetree.Tree, send func(backend.Info, error) error) error {
+	rules := backends.RulesForMany()
+	paths := s.Wildcard.Files
+	found := make([]backend.Info, len(paths))
+	pool := &filework.Pool{Trees: []*filetree.Tree{tree}, Connections: tree.Connections}
+	failures, err := pool.Each(ctx, paths, func(ctx context.Context, it *filework.Item) error {
+		name := paths[it.Index]
+		if tree.HiddenPart(name) != "" || rules(tree.At(name).URL()) != nil {
+			return nil
+		}
+		info, err := tree.Describe(ctx, name)
+		if !backend.IsMissing(err) && !info.Dir {
+			info.Path = name
+			found[it.Index] = info
+		}
+		return err
+	})
+	for i, info := range found {
+		switch {
+		case err != nil, info.Path == "":
+		case failures[i] != nil:
+			err = send(info, failures[i])
+		default:
+			err = send(info, nil)
+		}
+	}
+	return err
 }
 
 // lookUp describes the location without following symlinks. tree is the same location treated as a folder. It also

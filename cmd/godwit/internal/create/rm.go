@@ -85,6 +85,10 @@ type removalTarget struct {
 	stays bool
 	// entries is the number of entries in the removal plan that belong to this argument.
 	entries int
+	// found is the argument's entry if it was found in a batch, or nil. Its path is relative to folder, which all targets
+	// of the batch share. It is not in the removal plan.
+	found  *pb.Entry
+	folder *pb.Endpoint
 	// excused is the last folder that could not be removed because it contains dot files that the server does not list,
 	// or "".
 	excused string
@@ -175,7 +179,15 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 	dryRun := r.sync.GetDryRun()
 	anyDepth := func(t *removalTarget) bool { return t.wildcard != nil && strings.Contains(t.wildcard.Name, "**") }
 	asks := (r.recursive || slices.ContainsFunc(targets, anyDepth)) && !r.yes && !dryRun
-	for _, t := range targets {
+	batchEnd := 0
+	for i, t := range targets {
+		if i == batchEnd {
+			n, err := r.findBatch(ctx, targets[i:])
+			if err != nil {
+				return cli.WithLocation(err, t.redacted())
+			}
+			batchEnd += n
+		}
 		err := r.planTarget(ctx, t, asks || dryRun)
 		if err == nil && t.entries == 0 && r.failures == 0 {
 			err = r.checkListFound(ctx, t.request)
@@ -203,16 +215,23 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 			return err
 		}
 	}
-	for _, t := range targets {
-		if err := r.remove(ctx, t, !asks || r.Verbose || r.App.Structured()); err != nil {
-			return cli.WithLocation(err, t.redacted())
+	targets = slices.DeleteFunc(targets, func(t *removalTarget) bool { return t.entries == 0 })
+	for len(targets) > 0 {
+		n, err := r.remove(ctx, targets, !asks || r.Verbose || r.App.Structured())
+		if err != nil {
+			return cli.WithLocation(err, targets[0].redacted())
 		}
+		targets = targets[n:]
 	}
 	return r.finish("removed", &r.removed)
 }
 
 // planTarget adds a target's entries to the plan.
 func (r *removal) planTarget(ctx context.Context, t *removalTarget, show bool) error {
+	if t.found != nil {
+		t.entries = 1
+		return r.report(t, []*pb.Entry{t.found}, "would remove", &r.planned, show)
+	}
 	if t.wildcard == nil {
 		return r.receivePlan(ctx, t, show)
 	}
@@ -298,8 +317,19 @@ func (r *removal) confirm(ctx context.Context) error {
 	return r.App.Confirm(ctx, "Remove "+what+"?", "nothing was removed")
 }
 
-// remove removes the entries that belong to t. They must be the next unread entries in the removal plan.
-func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error {
+// remove removes the first target together with the rest of its batch, and returns their number.
+func (r *removal) remove(ctx context.Context, targets []*removalTarget, show bool) (n int, _ error) {
+	if targets[0].found == nil {
+		return 1, r.removePlanned(ctx, targets[0], show)
+	}
+	for n < len(targets) && targets[n].folder == targets[0].folder {
+		n++
+	}
+	return n, r.removeBatch(ctx, targets[:n], show)
+}
+
+// removePlanned removes the entries that belong to t. They must be the next unread entries in the removal plan.
+func (r *removal) removePlanned(ctx context.Context, t *removalTarget, show bool) error {
 	onlyOne := r.planned.GetFiles()+r.planned.GetFolders() == 1 && r.failures == 0
 	for left := t.entries; left > 0; {
 		req := &pb.RemoveEntriesRequest{Place: t.request.GetPlace(), Connections: t.request.GetConnections()}
@@ -392,7 +422,7 @@ func (t *removalTarget) redacted() string {
 // located returns a copy of entry with its path prefixed by the target's location.
 func (t *removalTarget) located(entry *pb.Entry) *pb.Entry {
 	full := t.redacted()
-	if entry.GetPath() != "" || entry.GetDir() {
+	if entry != t.found && (entry.GetPath() != "" || entry.GetDir()) {
 		full = strings.TrimSuffix(full, "/") + "/" + client.EntryPath(entry)
 	}
 	entry = proto.CloneOf(entry)
