@@ -66,6 +66,8 @@ type Rules struct {
 	IgnoresTimes bool
 	// Rewrites forces unchanged files to be copied, to update their metadata.
 	Rewrites bool
+	// IgnoresExtra allows a run not to list a destination that has only extra files; see [IgnoreExtraLabel].
+	IgnoresExtra bool
 	// IfExists specifies what to do if a destination file differs from its source. The zero value overwrites it.
 	IfExists request.IfExists
 	Delete   DeleteMode

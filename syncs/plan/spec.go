@@ -169,6 +169,9 @@ func (s *Spec) compareMode() CompareMode {
 // Changed headers cannot be detected, because listings omit them and some cannot be read back.
 const RewriteLabel = "godwit/rewrite"
 
+// IgnoreExtraLabel is the label that allows a copy not to count the files that exist only at the destination.
+const IgnoreExtraLabel = "godwit/ignore-extra"
+
 // Rewrites reports whether unchanged files are copied again to update their headers.
 func (s *Spec) Rewrites() bool {
 	return s.Template.Labels[RewriteLabel] != "" && s.compareMode() == CompareOrOverwrite
@@ -217,6 +220,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		CompareMode:       s.compareMode(),
 		IgnoresTimes:      s.ignoresTimes(),
 		Rewrites:          s.Rewrites(),
+		IgnoresExtra:      s.Template.Labels[IgnoreExtraLabel] != "" && s.isCommand("cp") && s.Delete == "",
 		IfExists:          s.IfExists,
 		Delete:            s.Delete,
 		Backups:           s.BackupSuffix != "" || s.BackupDir != "",

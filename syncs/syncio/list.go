@@ -2,7 +2,11 @@ package syncio
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"iter"
+	"os"
+	"slices"
 	"strings"
 
 	"godwit/internal/panics"
@@ -90,10 +94,25 @@ func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[pla
 		ls.folders = l.Folders
 		if l.FoundPartial != nil {
 			ls.opts.Temporary = visitPartials("", l.FoundPartial)
+		} else if l.rules.IgnoresExtra && l.sharesNoName() {
+			return
 		}
 		if err := ls.list(ctx); err != nil && (ls.begun || err.Code != errcode.SourceMissing) {
 			yield(plan.File{Err: err})
 		}
+	})
+}
+
+// sharesNoName reports whether two local folders are known to have no entry of the same name. Listing the destination
+// then finds only extra files, and would make copying many folders into it take quadratic time.
+func (l *Lister) sharesNoName() bool {
+	if l.source.Local == nil || l.destination.Local == nil {
+		return false
+	}
+	names, err := os.ReadDir(l.source.Name(""))
+	return err == nil && len(names) > 0 && !slices.ContainsFunc(names, func(entry fs.DirEntry) bool {
+		_, err := os.Lstat(l.destination.Name(entry.Name()))
+		return !errors.Is(err, fs.ErrNotExist)
 	})
 }
 

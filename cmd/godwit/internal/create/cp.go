@@ -13,9 +13,7 @@ import (
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
-	"godwit/cmd/godwit/internal/submit"
 	"godwit/internal/manifest"
-	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/sasurl"
@@ -131,9 +129,7 @@ func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r rou
 	if len(all.files) > 0 {
 		steps = append(steps, func() error { return c.files.copy(ctx, s, r, all.files) })
 	}
-	for _, want := range all.folders {
-		steps = append(steps, func() error { return c.copyFolder(ctx, s, want) })
-	}
+	steps = append(steps, c.folderSteps(ctx, s, all)...)
 	for _, failure := range all.failures {
 		steps = append(steps, func() error { return failure })
 	}
@@ -153,13 +149,6 @@ func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r rou
 		}
 	}
 	return failed
-}
-
-func (c *copyCommand) copyFolder(ctx context.Context, s *session.Session, want *pb.Sync) error {
-	if err := c.syncs.askName(ctx, s, want); err != nil {
-		return err
-	}
-	return submit.RunSyncOnce(ctx, &c.Runner, s, want)
 }
 
 // prepareFiles builds the requests for the sources that are individual files.

@@ -1,6 +1,7 @@
 package create
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -37,6 +38,9 @@ type sources struct {
 	files   []*file
 	// folders holds a sync for each source folder. With -r, it also holds one for each wildcard.
 	folders []*pb.Sync
+	// overlap reports whether the result may depend on the order in which the folders are copied, because two of them
+	// have a top-level name in common or one is inside DST. It is set by checkTargets.
+	overlap bool
 	// markers holds the wildcard matches that are empty objects standing in for folders. They are not copied.
 	markers []marker
 	// failures holds an error for each wildcard or -r source that could not be listed, and for each matching symlink
@@ -268,12 +272,21 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 	}
 	taken := targets{}
 	spellings := sf.newSpellingCheck(s)
+	writers := map[string]*pb.Sync{}
+	claim := func(name string, m *pb.Sync) {
+		all.overlap = all.overlap || cmp.Or(writers[name], m) != m
+		writers[name] = m
+	}
 	for _, m := range all.folders {
 		from := m.GetTemplate().GetSource()
+		claim(resolvedFolder(from), m) // a repeated argument is the same sync
+		all.overlap = all.overlap || strings.HasPrefix(resolvedFolder(from), resolvedFolder(m.GetTemplate().GetDestination()))
 		for name, err := range sf.writtenPaths(ctx, s, m) {
 			if err != nil {
 				return err
 			}
+			top, _, _ := strings.Cut(name, "/")
+			claim(filter.Fold(top), m)
 			if _, err := taken.add(name, origin{urlIn(from.GetUrl(), name), from.GetRemote()}); err != nil {
 				return err
 			}

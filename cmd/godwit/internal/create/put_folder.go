@@ -101,7 +101,7 @@ func (f *uploadFolder) copyEmpty(ctx context.Context, s *session.Session, to ope
 	}
 	f.Quiet.Quiet = true
 	f.App.Stdout = io.Discard // the result of put is its transfers
-	return submit.RunSyncOnce(ctx, &f.Runner, s, want)
+	return submit.StartSyncOnce(ctx, &f.Runner, s, want)()
 }
 
 // reportOutsideLinks returns an error if symlinks were left out because they lead outside their folder.

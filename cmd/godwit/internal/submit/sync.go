@@ -36,10 +36,11 @@ func RunSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) 
 	if err := r.checkSourceExists(ctx, s, want); err != nil {
 		return err
 	}
-	return runSync(ctx, r, s, want, false)
+	return startSync(ctx, r, s, want, false)()
 }
 
-func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, once bool) error {
+// startSync starts a run. finish waits for it and prints the result, or returns why the run did not start.
+func startSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, once bool) (finish func() error) {
 	var hadWebhook []string
 	if hook := want.GetWebhook(); hook != nil && hook.GetSecret() == "" {
 		hadWebhook = syncsWithWebhook(ctx, s)
@@ -53,7 +54,7 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 		if ctx.Err() != nil && !want.GetDryRun() { // the node may have received the request
 			s.PauseInterrupted(ctx, want.GetName())
 		}
-		return err
+		return func() error { return err }
 	}
 	if secret := m.GetWebhook().GetSecret(); secret != "" && !want.GetDryRun() && !slices.Contains(hadWebhook, m.GetName()) {
 		fmt.Fprintf(r.App.Stderr, "Webhook signing secret: %s\n", secret)
@@ -64,7 +65,7 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 			fmt.Fprintln(r.App.Stderr, "Canceled the replaced sync's unfinished run.")
 		}
 	}
-	return f.finish(ctx, m)
+	return func() error { return f.finish(ctx, m) }
 }
 
 // syncsWithWebhook returns the names of the syncs that already have a webhook. Their secrets must not be printed again, since the
@@ -78,26 +79,29 @@ func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) 
 	return names
 }
 
-// RunSyncOnce is like [RunSync], but deletes the sync afterwards. The sync is kept if it can be resumed, if --detach is set, or
-// if it has a warning that the user has not seen yet.
-func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
+// StartSyncOnce is like [RunSync], but returns once the run has started. finish does the rest, and then deletes the sync. The
+// sync is kept if it can be resumed, if --detach is set, or if it has a warning that the user has not seen yet.
+func StartSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) (finish func() error) {
 	if err := r.checkSourceExists(ctx, s, want); err != nil {
-		return err
+		return func() error { return err }
 	}
 	if want.GetDryRun() {
-		return runSync(ctx, r, s, want, true)
+		return startSync(ctx, r, s, want, true)
 	}
 	// Remove any finished sync left by a previous command. Its saved state could hide a missing source, or make a deleted destination
 	// look like an unmounted disk. See sync_attention.txtar.
 	r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
 		return r.Detached() || m.GetAttention() != nil || m.GetAcknowledgeTime() != nil
 	})
-	if !r.Detached() {
-		defer r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
-			return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
-		})
+	wait := startSync(ctx, r, s, want, true)
+	return func() error {
+		if !r.Detached() {
+			defer r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
+				return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
+			})
+		}
+		return wait()
 	}
-	return runSync(ctx, r, s, want, true)
 }
 
 // removeFinishedSync deletes a temporary sync if it has finished and shouldRemove returns true.
