@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 
@@ -225,6 +226,13 @@ type Discarder interface {
 type SparseSink interface {
 	// UseHoles makes the sink store blocks of zeros as holes. Call it only if the upload began with sparse metadata.
 	UseHoles()
+}
+
+// CloningSink is a [PartSink] that can share the disk blocks of a local file instead of writing its bytes again.
+type CloningSink interface {
+	// Clone takes the part's content from the same range of source, if the sink is empty and the file system can. The
+	// caller must still pass that content to ReadFrom, for the checksum, and must detect changes to source.
+	Clone(source *os.File)
 }
 
 // LeftoverFinder is a [PartWriter] that can find the partial files of other uploads.

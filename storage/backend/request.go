@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"os"
 	"sync"
 	"time"
 
@@ -111,6 +112,8 @@ type Response struct {
 	// Stored reports whether the body is read from this node's own storage rather than from the server. If the body
 	// switches between the two, the field is updated on each read.
 	Stored bool
+	// Local is the open file that the body reads, or nil if the content is not in a local file. Closing the body closes it.
+	Local *os.File
 	// Decoded reports whether the body is decompressed as it is read, in which case its size is unknown.
 	Decoded bool
 	// Exact reports whether the body is guaranteed to begin at Offset. Some servers report the requested offset but

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"mime"
 	"net/http"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -31,6 +32,7 @@ func StoredResponse(req Request, info Info, stream io.ReadCloser) (*Response, er
 		return nil, errChanged()
 	}
 	r.Body = &storedBody{ReadCloser: stream, size: info.Size, modTime: info.ModTime, left: r.Length, growing: req.Growing}
+	r.Local, _ = stream.(*os.File)
 	return r, nil
 }
 

@@ -99,6 +99,13 @@ func startWriteback(f *os.File, offset, size int64) {
 	_ = unix.SyncFileRange(int(f.Fd()), offset, size, unix.SYNC_FILE_RANGE_WRITE)
 }
 
+// cloneRange makes a range of f share the blocks of the same range of source, and reports whether that worked. It needs
+// a file system such as XFS or Btrfs, and an offset that is a multiple of its block size.
+func cloneRange(f, source *os.File, offset, size int64) bool {
+	blocks := unix.FileCloneRange{Src_fd: int64(source.Fd()), Src_offset: uint64(offset), Src_length: uint64(size), Dest_offset: uint64(offset)}
+	return unix.IoctlFileCloneRange(int(f.Fd()), &blocks) == nil
+}
+
 // renameNew renames a file within a folder. It returns fs.ErrExist if the new name exists.
 func renameNew(f *folder, from, to string) error {
 	fd := int(f.handle.Fd())

@@ -25,6 +25,8 @@ func reserve(*os.File, int64) error { return nil }
 
 func startWriteback(*os.File, int64, int64) {}
 
+func cloneRange(_, _ *os.File, _, _ int64) bool { return false }
+
 func isReserved(*os.File, int64) bool { return false }
 
 func hasHoles(fs.FileInfo) bool { return false }

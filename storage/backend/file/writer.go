@@ -40,6 +40,8 @@ type partWriter struct {
 	offset, size int64
 	// sparse is true if the part lies within a sparse file, so zeros need not be written.
 	sparse bool
+	// cloned is true if the file already has the whole part; see Clone.
+	cloned bool
 
 	// buf comes from the pool; buf[:buffered] is not yet written. It is nil after Commit or
 	// Discard.
@@ -123,6 +125,13 @@ func (w *partWriter) UseHoles() {
 	}
 }
 
+// Clone implements [backend.CloningSink].
+func (w *partWriter) Clone(source *os.File) {
+	if w.length == 0 && w.size > 0 { // a size of 0 would clone the rest of the file
+		w.cloned = cloneRange(w.file, source, w.offset, w.size)
+	}
+}
+
 // ReadFrom implements [backend.PartSink].
 func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 	before := w.length
@@ -152,7 +161,9 @@ func (w *partWriter) flush(op string) (err error) {
 	defer w.o.convert(w.up.Name, &err)
 	w.writing.Lock()
 	defer w.writing.Unlock()
-	err = writeAt(w.file, w.buf[:w.buffered], w.offset+w.length-int64(w.buffered), w.sparse)
+	if !w.cloned {
+		err = writeAt(w.file, w.buf[:w.buffered], w.offset+w.length-int64(w.buffered), w.sparse)
+	}
 	if errors.Is(err, syscall.EPERM) {
 		return disk.Invalid(op, w.up.Name, "file system supports only sequential writes; for an rclone mount, use --vfs-cache-mode writes")
 	}

@@ -245,6 +245,9 @@ func (w *worker) fill(pw backend.PartSink, offset, size int64) (ended bool, err 
 				return false, err, nil
 			}
 		}
+		if sink, ok := pw.(backend.CloningSink); ok && w.resp.Local != nil && !w.resp.Stored {
+			sink.Clone(w.resp.Local)
+		}
 		n, readErr := pw.ReadFrom(&meteredReader{worker: w})
 		w.gained += n
 		if w.left != content.UnknownSize {
