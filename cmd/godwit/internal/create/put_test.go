@@ -163,10 +163,10 @@ func TestContextReader(t *testing.T) {
 	r, w := io.Pipe()
 	defer w.Close()
 	go cancel(cli.ErrInterrupted)
-	if _, err := io.ReadAll(contextReader{ctx: ctx, r: r}); !errors.Is(err, cli.ErrInterrupted) {
+	if _, err := io.ReadAll(&contextReader{ctx: ctx, r: r}); !errors.Is(err, cli.ErrInterrupted) {
 		t.Errorf("reading with a canceled context: %v, want ErrInterrupted", err)
 	}
-	text, err := io.ReadAll(contextReader{ctx: t.Context(), r: strings.NewReader("text")})
+	text, err := io.ReadAll(&contextReader{ctx: t.Context(), r: strings.NewReader("text")})
 	if err != nil || string(text) != "text" {
 		t.Errorf(`reading with a live context = %q, %v; want "text", nil`, text, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"godwit/cmd/godwit/internal/cli"
@@ -36,7 +37,7 @@ func (u *uploader) putInput(ctx context.Context, s *session.Session, t *pb.Trans
 // putFrom spools input to disk and uploads it. If the input is too large for the disk and the destination is a bucket,
 // the upload starts early and streams the remainder. This is possible only if the command stays in the foreground.
 func (u *uploader) putFrom(ctx context.Context, s *session.Session, t *pb.Transfer, input io.Reader) error {
-	start := &startReader{r: contextReader{ctx: ctx, r: input}}
+	start := &startReader{r: &contextReader{ctx: ctx, r: input}}
 	if s.Embedded() && !u.Detached() && !u.NoStart && place.SchemeOf(t.GetDestination().GetUrl()).HasBuckets() {
 		start.isFull = s.SpoolIsFull
 	}
@@ -132,14 +133,20 @@ func (k *spoolReader) clearLine() {
 type contextReader struct {
 	ctx context.Context
 	r   io.Reader
+	// buffer receives the data, because a read that was abandoned must not write to the caller's buffer.
+	buffer []byte
 }
 
-func (i contextReader) Read(p []byte) (int, error) {
+func (i *contextReader) Read(p []byte) (int, error) {
 	type result struct {
 		n   int
 		err error
 	}
-	own := make([]byte, len(p))
+	if i.ctx.Err() != nil {
+		return 0, context.Cause(i.ctx)
+	}
+	i.buffer = slices.Grow(i.buffer, len(p))
+	own := i.buffer[:len(p)]
 	done := make(chan result, 1)
 	go func() {
 		n, err := i.r.Read(own)

@@ -73,7 +73,7 @@ func (u *uploader) stream(ctx context.Context, s *session.Session, t *pb.Transfe
 	}
 	// Drain the input. If the upload was skipped, the process writing it would otherwise be killed by SIGPIPE.
 	disconnect()
-	_, err = io.Copy(io.Discard, contextReader{ctx: ctx, r: rest})
+	_, err = io.Copy(io.Discard, &contextReader{ctx: ctx, r: rest})
 	return err
 }
 
