@@ -213,20 +213,28 @@ func addPace(ctx context.Context, s *session.Session, row *pb.StatusRow) {
 	}
 }
 
-// transferPace measures a transfer's speed over one second, because the API does not report it. It returns "" for a
-// transfer that is retrying, which may be reading the same bytes repeatedly.
+// A transfer's speed is measured in steps of paceStep, until paceBytes have arrived or a second has passed.
+const (
+	paceStep  = 200 * time.Millisecond
+	paceBytes = 2 << 20
+)
+
+// transferPace measures a transfer's speed, because the API does not report it. It returns "" for a transfer that awaits
+// its first byte, or that is retrying and may be reading the same bytes repeatedly.
 func transferPace(ctx context.Context, s *session.Session, id string) string {
-	flows := func(t *pb.Transfer) bool { return t.GetStatus() == pb.Transfer_RUNNING && t.GetWaitReason() == "" }
+	flows := func(t *pb.Transfer) bool {
+		return t.GetStatus() == pb.Transfer_RUNNING && t.GetWaitReason() == "" && progress.Position(t) > 0
+	}
 	before, _ := s.Get(ctx, id)
 	began := time.Now()
-	if !flows(before) || retry.Sleep(ctx, time.Second) != nil {
-		return ""
+	for after := before; flows(after) && retry.Sleep(ctx, paceStep) == nil; {
+		after, _ = s.Get(ctx, id)
+		enough := progress.Position(after)-progress.Position(before) >= paceBytes || time.Since(began) >= time.Second
+		if enough && flows(after) {
+			return progress.Pace(began, progress.Position(before), progress.Position(after), progress.Total(after))
+		}
 	}
-	after, _ := s.Get(ctx, id)
-	if !flows(after) {
-		return ""
-	}
-	return progress.Pace(began, progress.Position(before), progress.Position(after), progress.Total(after))
+	return ""
 }
 
 // syncPace returns the average speed of the current run. A sync updates its byte count only every few seconds, so a
