@@ -193,6 +193,7 @@ class Client:
             timeout,
             Reporter(progress, quiet=timeout == 0).report,
             _PROGRESS_INTERVAL if progress else MAX_DELAY,
+            lambda node: node.stream("TransferService/WatchTransfers", {"ids": [id], "brief": True}),
         )
         return _completed(describe(transfer), transfer)
 
@@ -272,7 +273,10 @@ class Client:
             return state
 
         ends = ("COMPLETED", "INCOMPLETE", "FAILED", "CANCELED", "NEEDS_APPROVAL", "IDLE")
-        sync = self._service.poll(look, ends, timeout)
+        method = "SyncService/WatchSync"
+        sync = self._service.poll(
+            look, ends, timeout, watch=lambda node: node.stream(method, {"name": name, "run": runs[-1]})
+        )
         return _completed(f"sync {name}", sync)
 
     def acknowledge_sync(self, name: ID) -> Object:

@@ -8,7 +8,7 @@ import pathlib
 import ssl
 import time
 import urllib.parse
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import TypeVar
 
 from ._errors import Error, Object, Timeout
@@ -84,10 +84,12 @@ class Service:
         timeout: float | None,
         report: Callable[[Object], str] = lambda state: f"the status is still {state['status']}",
         max_delay: float = MAX_DELAY,
+        watch: Callable[[Node], Generator[bytes, None, None]] | None = None,
     ) -> Object:
         """Return the first state whose status is in ends. Raise Timeout after timeout seconds.
 
-        report receives each state, and returns the message for Timeout.
+        report receives each state, and returns the message for Timeout. watch opens a stream that finishes when the
+        job does, which ends the pause between two looks early.
         """
         started = time.monotonic()
         deadline = math.inf if timeout is None else started + timeout
@@ -114,7 +116,22 @@ class Service:
             if outage and not warned:
                 _log.warning("godwit: waiting for the service: %s", outage)
             warned = outage is not None
-            time.sleep(min(next(delays), remaining))
+            pause = min(next(delays), remaining)
+            paused = time.monotonic()
+            # A watch can overrun its time by as much again.
+            if watch and not outage and remaining > 2 * max_delay and self._watch(watch, max_delay):
+                watch = None  # if the job has not ended after all, only polling keeps this loop from spinning
+            else:
+                time.sleep(max(paused + pause - time.monotonic(), 0))
+
+    def _watch(self, watch: Callable[[Node], Generator[bytes, None, None]], seconds: float) -> bool:
+        """Report whether a stream finishes within about that time. A failure is left for the next look to find."""
+        deadline = time.monotonic() + seconds
+        with contextlib.suppress(Error):
+            node = Node(self._urls[self._current], self._headers(), self._ssl_context, seconds)
+            with contextlib.closing(watch(node)) as messages:
+                return all(time.monotonic() < deadline for _ in messages)
+        return False
 
     def _ask_any(self, attempt: Callable[[Node], _T], seconds: float) -> _T:
         """Try each node at most once. The nodes share the time, so that a silent one cannot use it up."""

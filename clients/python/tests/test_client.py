@@ -415,6 +415,20 @@ class Cases:
                     self.raises("wait.timeout", wait, "a", timeout=0)
                 self.assertEqual(connect.call_args.args[1], 0.01)
 
+    def test_wait_watches_instead_of_sleeping(self):
+        id = self.client.download(self.web.url + "/held/a", self.url + "/a")["id"]
+        states = []
+
+        def release(transfer):
+            states.append(transfer["status"])
+            self.web.release.set()
+
+        with mock.patch("godwit._client._PROGRESS_INTERVAL", TIMEOUT), mock.patch("godwit._service.time") as clock:
+            clock.monotonic.return_value = 0
+            self.client.wait(id, progress=release)
+        clock.sleep.assert_not_called()
+        self.assertEqual(states[1:], ["COMPLETED"])
+
     def test_wait_asks_each_node(self):
         self.wait(self.client.upload(b"a", self.url + "/a", id="ended"))
         with socket.socket() as down:
