@@ -27,7 +27,8 @@ type row struct {
 
 // rows returns the speed scenario's benchmarks in report order.
 func rows() []row {
-	return slices.Concat(fileRows(), pipeRows(), batchRows(), unevenRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows(), databaseRows())
+	return slices.Concat(fileRows(), pipeRows(), batchRows(), unevenRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows(), databaseRows(),
+		argumentRows(), delayRows())
 }
 
 func rowNames() []string {

@@ -27,6 +27,8 @@ type site struct {
 	mirrors []string
 	// rewind, if not nil, is called before each run, so that every tool meets the same faults.
 	rewind func()
+	// startsFull gives a destination a copy of the source before each run.
+	startsFull bool
 	// verify, if not nil, replaces the default check that folder is a copy of the source.
 	verify func(ctx context.Context, source tree) error
 	// await, if not nil, blocks until the result is complete. The measurement stops when it returns nil.

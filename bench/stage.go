@@ -43,7 +43,7 @@ func newStage(ctx context.Context, o options, log io.Writer) (*stage, error) {
 		return s, fmt.Errorf("make the work folder: %w", err)
 	}
 	s.programs = find("curl", "wget2", "aria2c", "rclone", "rsync", "nginx", "apache2", "versitygw", "sftp", "sshd", "vsftpd",
-		"pure-ftpd", "pure-pw", "lftp", "s5cmd", "azurite-blob", "fake-gcs-server", "chromium", "ip", "tc", "sysctl")
+		"pure-ftpd", "pure-pw", "lftp", "s5cmd", "azurite-blob", "fake-gcs-server", "chromium", "ip", "tc", "sysctl", "python3")
 	if s.programs["godwit"], err = godwitBinary(ctx, o, s.dir); err != nil {
 		return s, err
 	}

@@ -38,6 +38,9 @@ func (work workload) reset() error {
 	if err := errors.Join(work.to.clear(), makeEmpty(work.state)); err != nil {
 		return fmt.Errorf("make a place for a run: %w", err)
 	}
+	if work.to.startsFull {
+		return copyTree(work.source.root, work.to.folder, 1)
+	}
 	return nil
 }
 
