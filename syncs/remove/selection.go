@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
@@ -105,30 +106,23 @@ func (s Selection) namesFiles() bool {
 
 // lookUpFiles sends the named files without listing their folders, which may be huge. Like a listing, it omits those
 // that are missing or hidden.
-func (s Selection) lookUpFiles(ctx context.Context, backends *backend.Resolver, tree *filetree.Tree, send func(backend.Info, error) error) error {
+func (s Selection) lookUpFiles(ctx context.Context, backends *backend.Resolver, tree *filetree.Tree, send func(backend.Info, error) error) (err error) {
 	rules := backends.RulesForMany()
 	paths := s.Wildcard.Files
 	found := make([]backend.Info, len(paths))
+	errs := make([]error, len(paths))
 	pool := &filework.Pool{Trees: []*filetree.Tree{tree}, Connections: tree.Connections}
-	failures, err := pool.Each(ctx, paths, func(ctx context.Context, it *filework.Item) error {
-		name := paths[it.Index]
-		if tree.HiddenPart(name) != "" || rules(tree.At(name).URL()) != nil {
-			return nil
+	panics.ForEach(ctx, pool.Concurrency(), paths, func(i int, name string) {
+		if tree.HiddenPart(name) == "" && rules(tree.At(name).URL()) == nil {
+			found[i], errs[i] = tree.Describe(ctx, name)
+			if !backend.IsMissing(errs[i]) {
+				found[i].Path = name
+			}
 		}
-		info, err := tree.Describe(ctx, name)
-		if !backend.IsMissing(err) && !info.Dir {
-			info.Path = name
-			found[it.Index] = info
-		}
-		return err
 	})
 	for i, info := range found {
-		switch {
-		case err != nil, info.Path == "":
-		case failures[i] != nil:
-			err = send(info, failures[i])
-		default:
-			err = send(info, nil)
+		if err == nil && info.Path != "" && !info.Dir {
+			err = send(info, errs[i])
 		}
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -31,5 +32,34 @@ func TestStatusNamesTheFailureOfAList(t *testing.T) {
 	}
 	if lines := strings.Count(out, "\n"); lines != 12 {
 		t.Errorf("the status has %d lines, want 12:\n%s", lines, out)
+	}
+}
+
+// Measuring a speed takes up to a second, which is wasted on a transfer that has received nothing.
+func TestStatusMeasuresOnlyTransfersThatHaveBegun(t *testing.T) {
+	asked := make(chan struct{}, 100)
+	answer := make(chan struct{})
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		asked <- struct{}{}
+		select {
+		case <-answer:
+			w.Header().Set("Content-Length", "100000000")
+			_, _ = w.Write(make([]byte, 1<<20))
+		case <-t.Context().Done():
+		}
+		<-t.Context().Done()
+	}))
+	t.Cleanup(origin.Close)
+	w := newCopyWorld(t)
+	root := t.TempDir()
+	server := "--server=" + serveHere(t, root)
+	w.succeeds(t, "get", "--detach", origin.URL+"/a.bin", root+"/", server)
+	<-asked
+	if out := w.exits(t, 0, "status", server); !strings.Contains(out, "running") || strings.Contains(out, "B/s") {
+		t.Errorf("want a running transfer without a speed:\n%s", out)
+	}
+	close(answer)
+	for !strings.Contains(w.exits(t, 0, "status", server), "B/s") {
+		runtime.Gosched()
 	}
 }

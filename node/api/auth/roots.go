@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"godwit/actors/record"
+	"godwit/internal/abspath"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
 )
@@ -62,13 +63,13 @@ func returnRoots(m *recordpb.Teams, roots []string) error {
 // symbolic links resolved.
 func checkRoots(nodeRoots []string, m *recordpb.Teams, n *recordpb.Namespace) error {
 	for _, root := range n.GetRoots() {
-		resolved := resolve(root)
-		if !slices.ContainsFunc(nodeRoots, func(outer string) bool { return contains(outer, root) && contains(resolve(outer), resolved) }) {
+		resolved := abspath.Resolve(root)
+		if !slices.ContainsFunc(nodeRoots, func(outer string) bool { return contains(outer, root) && contains(abspath.Resolve(outer), resolved) }) {
 			return invalidRoot("%s is outside the node's --file-root folders", root)
 		}
 		for _, other := range m.GetNamespaces() {
 			for _, taken := range other.GetRoots() {
-				if other != n && (overlap(root, taken) || overlap(resolved, resolve(taken))) {
+				if other != n && (overlap(root, taken) || overlap(resolved, abspath.Resolve(taken))) {
 					return invalidRoot("%s overlaps file root %s of namespace %s", root, taken, other.GetName())
 				}
 			}
@@ -84,14 +85,3 @@ func contains(folder, path string) bool {
 }
 
 func overlap(a, b string) bool { return contains(a, b) || contains(b, a) }
-
-// resolve follows the symbolic links in the part of an absolute path that exists.
-func resolve(path string) string {
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
-	}
-	if parent := filepath.Dir(path); parent != path {
-		return filepath.Join(resolve(parent), filepath.Base(path))
-	}
-	return path
-}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/internal/abspath"
 	"godwit/transfer/place"
 )
 
@@ -42,11 +43,11 @@ func namesOf(file string, folders *memo[string]) []string {
 	if err != nil || file == "" {
 		return nil
 	}
-	own := filepath.Join(folders.get(filepath.Dir(absolute), resolve), filepath.Base(absolute))
+	own := filepath.Join(folders.get(filepath.Dir(absolute), abspath.Resolve), filepath.Base(absolute))
 	if _, err := os.Readlink(own); err != nil {
 		return []string{own, absolute}
 	}
-	return []string{own, resolve(absolute)}
+	return []string{own, abspath.Resolve(absolute)}
 }
 
 // NeedsLink reports whether path is a symbolic link that must not be removed, because the node's own files or another
@@ -77,7 +78,7 @@ func leadsThrough(path string, link os.FileInfo, seen map[string]bool) bool {
 		if err != nil {
 			continue
 		}
-		name := filepath.Join(resolve(filepath.Dir(at)), filepath.Base(at))
+		name := filepath.Join(abspath.Resolve(filepath.Dir(at)), filepath.Base(at))
 		if seen[name] {
 			continue
 		}

@@ -217,7 +217,7 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 	}
 	targets = slices.DeleteFunc(targets, func(t *removalTarget) bool { return t.entries == 0 })
 	for len(targets) > 0 {
-		n, err := r.remove(ctx, targets, !asks || r.Verbose || r.App.Structured())
+		n, err := r.removeBatch(ctx, targets, !asks || r.Verbose || r.App.Structured())
 		if err != nil {
 			return cli.WithLocation(err, targets[0].redacted())
 		}
@@ -317,19 +317,8 @@ func (r *removal) confirm(ctx context.Context) error {
 	return r.App.Confirm(ctx, "Remove "+what+"?", "nothing was removed")
 }
 
-// remove removes the first target together with the rest of its batch, and returns their number.
-func (r *removal) remove(ctx context.Context, targets []*removalTarget, show bool) (n int, _ error) {
-	if targets[0].found == nil {
-		return 1, r.removePlanned(ctx, targets[0], show)
-	}
-	for n < len(targets) && targets[n].folder == targets[0].folder {
-		n++
-	}
-	return n, r.removeBatch(ctx, targets[:n], show)
-}
-
-// removePlanned removes the entries that belong to t. They must be the next unread entries in the removal plan.
-func (r *removal) removePlanned(ctx context.Context, t *removalTarget, show bool) error {
+// remove removes the entries that belong to t. They must be the next unread entries in the removal plan.
+func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error {
 	onlyOne := r.planned.GetFiles()+r.planned.GetFolders() == 1 && r.failures == 0
 	for left := t.entries; left > 0; {
 		req := &pb.RemoveEntriesRequest{Place: t.request.GetPlace(), Connections: t.request.GetConnections()}

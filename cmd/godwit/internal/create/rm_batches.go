@@ -82,15 +82,18 @@ func (r *removal) findBatch(ctx context.Context, targets []*removalTarget) (int,
 	return len(paths), nil
 }
 
-// removeBatch removes the files of targets that were found in the same batch.
-func (r *removal) removeBatch(ctx context.Context, targets []*removalTarget, show bool) error {
-	req := &pb.RemoveEntriesRequest{Place: targets[0].folder, Connections: r.transfer.GetConnections()}
-	for _, t := range targets {
-		req.Entries = append(req.Entries, t.found)
+// removeBatch removes the first target together with the rest of its batch, and returns their number.
+func (r *removal) removeBatch(ctx context.Context, targets []*removalTarget, show bool) (n int, err error) {
+	if targets[0].found == nil {
+		return 1, r.remove(ctx, targets[0], show)
 	}
-	err := r.removeEntries(ctx, req)
-	for i := 0; err == nil && i < len(targets); i++ {
+	req := &pb.RemoveEntriesRequest{Place: targets[0].folder, Connections: r.transfer.GetConnections()}
+	for ; n < len(targets) && targets[n].folder == req.GetPlace(); n++ {
+		req.Entries = append(req.Entries, targets[n].found)
+	}
+	err = r.removeEntries(ctx, req)
+	for i := 0; err == nil && i < n; i++ {
 		err = r.report(targets[i], req.GetEntries()[i:i+1], "removed", &r.removed, show)
 	}
-	return err
+	return n, err
 }
