@@ -225,11 +225,11 @@ func (r Rules) outside(path string) string {
 func (r Rules) isPrivate(path string) bool {
 	private := r.filesAt(r.Private)
 	roots := r.filesAt(r.Roots)
-	for at := path; ; at = filepath.Dir(at) {
+	for at := path; ; at = at[:max(strings.LastIndexByte(at, '/'), 1)] { // filepath.Dir would clean each folder again
 		switch info := r.lookups.stat(at); {
 		case info != nil && isOneOf(private, info):
 			return true
-		case info != nil && isOneOf(roots, info), at == filepath.Dir(at):
+		case info != nil && isOneOf(roots, info), len(at) <= 1:
 			return false
 		}
 	}

@@ -88,7 +88,7 @@ type removalTarget struct {
 	// found is the argument's entry if it was found in a batch, or nil. Its path is relative to folder, which all targets
 	// of the batch share. It is not in the removal plan.
 	found  *pb.Entry
-	folder *pb.Endpoint
+	folder *removalTarget
 	// excused is the last folder that could not be removed because it contains dot files that the server does not list,
 	// or "".
 	excused string
@@ -230,7 +230,7 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 func (r *removal) planTarget(ctx context.Context, t *removalTarget, show bool) error {
 	if t.found != nil {
 		t.entries = 1
-		return r.report(t, []*pb.Entry{t.found}, "would remove", &r.planned, show)
+		return r.report(t.folder, []*pb.Entry{t.found}, "would remove", &r.planned, show)
 	}
 	if t.wildcard == nil {
 		return r.receivePlan(ctx, t, show)
@@ -348,7 +348,11 @@ func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error
 // continues even if the reader closes the pipe.
 func (r *removal) report(t *removalTarget, entries []*pb.Entry, verb string, totals *pb.EntryTotals, show bool) error {
 	show = show && (!r.Quiet.Quiet || r.Verbose || totals == &r.planned)
-	return r.App.Stream(func(write func(string) error) (err error) {
+	stream := r.App.Stream
+	if !show { // opening a stream costs more than removing a local file
+		stream = func(produce func(func(string) error) error) error { return produce(nil) }
+	}
+	return stream(func(write func(string) error) (err error) {
 		for _, entry := range entries {
 			if entry.GetError() != nil {
 				r.fail(t, entry)
@@ -411,7 +415,7 @@ func (t *removalTarget) redacted() string {
 // located returns a copy of entry with its path prefixed by the target's location.
 func (t *removalTarget) located(entry *pb.Entry) *pb.Entry {
 	full := t.redacted()
-	if entry != t.found && (entry.GetPath() != "" || entry.GetDir()) {
+	if entry.GetPath() != "" || entry.GetDir() {
 		full = strings.TrimSuffix(full, "/") + "/" + client.EntryPath(entry)
 	}
 	entry = proto.CloneOf(entry)

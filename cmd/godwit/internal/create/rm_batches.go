@@ -73,9 +73,10 @@ func (r *removal) findBatch(ctx context.Context, targets []*removalTarget) (int,
 			found[client.EntryPath(entry)] = entry
 		}
 	}
+	common := &removalTarget{request: req}
 	for i, path := range paths {
 		if entry := found[path]; entry != nil && entry.GetError() == nil {
-			targets[i].folder = folder
+			targets[i].folder = common
 			targets[i].found = entry
 		}
 	}
@@ -84,16 +85,20 @@ func (r *removal) findBatch(ctx context.Context, targets []*removalTarget) (int,
 
 // removeBatch removes the first target together with the rest of its batch, and returns their number.
 func (r *removal) removeBatch(ctx context.Context, targets []*removalTarget, show bool) (n int, err error) {
-	if targets[0].found == nil {
+	folder := targets[0].folder
+	if folder == nil {
 		return 1, r.remove(ctx, targets[0], show)
 	}
-	req := &pb.RemoveEntriesRequest{Place: targets[0].folder, Connections: r.transfer.GetConnections()}
-	for ; n < len(targets) && targets[n].folder == req.GetPlace(); n++ {
+	req := &pb.RemoveEntriesRequest{Place: folder.request.GetPlace(), Connections: r.transfer.GetConnections()}
+	for ; n < len(targets) && targets[n].folder == folder; n++ {
 		req.Entries = append(req.Entries, targets[n].found)
 	}
 	err = r.removeEntries(ctx, req)
-	for i := 0; err == nil && i < n; i++ {
-		err = r.report(targets[i], req.GetEntries()[i:i+1], "removed", &r.removed, show)
+	for start, end := 0, 1; err == nil && end <= n; end++ {
+		if end == n || req.GetEntries()[end].GetError() != nil { // print the earlier lines before an error
+			err = r.report(folder, req.GetEntries()[start:end], "removed", &r.removed, show)
+			start = end
+		}
 	}
 	return n, err
 }
