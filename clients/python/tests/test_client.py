@@ -28,6 +28,7 @@ from servers import SECRET, TIMEOUT, Cluster, Nginx, Relay, Web, until
 
 import godwit
 from godwit._node import Node
+from godwit._service import MAX_DELAY
 
 MANUAL = pathlib.Path(__file__).parents[3] / "docs/python.md"
 
@@ -371,7 +372,7 @@ class Cases:
 
         with mock.patch("http.client.HTTPConnection.getresponse", record_limit):
             self.connect(self.servers(), socket_timeout=30).fetch(*arguments)
-        self.assertEqual(set(limits), {30, None})
+        self.assertEqual(set(limits) - {MAX_DELAY}, {30, None})  # the wait watches for that long
 
         relay = self.relay(None, lambda body: self.web.release.wait() and None)
         with mock.patch("godwit._fetch._MIN_CALL_TIMEOUT", 0.01):
