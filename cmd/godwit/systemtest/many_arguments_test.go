@@ -76,22 +76,31 @@ func TestRmListsTheFolderOfManyArgumentsOnce(t *testing.T) {
 		switch {
 		case command == "MLSD", command == "LIST":
 			listings.Add(1)
-		case command == "PASS":
-			logins.Add(1)
 		case command == "DELE" && strings.HasSuffix(argument, "locked"):
 			return "550 On hold"
 		}
 		return ""
 	}
+	server.Rewrite(func(reply string) string {
+		if !strings.HasPrefix(reply, "530") {
+			return reply
+		}
+		logins.Add(1)
+		return "530 Login incorrect"
+	})
+	at := func(password, name string) string {
+		return "ftp://" + ftptest.User + ":" + password + "@" + server.Addr + "/" + name
+	}
 	remove := func(code int, password string) string {
-		url := "ftp://" + ftptest.User + ":" + password + "@" + server.Addr
-		return w.godwit(t, code, "rm", url+"/locked", url+"/b c", url+"/a")
+		return w.godwit(t, code, "rm", at(password, "locked"), at(password, "b c"), at(password, "a"))
 	}
 	if remove(3, "wrong"); logins.Load() != 1 {
 		t.Errorf("a wrong password was sent %d times, want once", logins.Load())
 	}
-	if out := remove(7, ftptest.Password); !strings.Contains(out, "/locked: ") || listings.Load() != 1 {
-		t.Errorf("got %d listings, want 1, and an error for the locked file:\n%s", listings.Load(), out)
+	w.godwit(t, 0, "rm", "--dry-run", at(ftptest.Password, "a"))
+	forOne := listings.Swap(0)
+	if out := remove(7, ftptest.Password); !strings.Contains(out, "/locked: ") || listings.Load() != forOne {
+		t.Errorf("got %d listing commands, want %d, and an error for the locked file:\n%s", listings.Load(), forOne, out)
 	}
 	if left := filesIn(t, root); len(left) != 2 {
 		t.Errorf("the server has %v, want the locked and the other file", left)
