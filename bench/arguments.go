@@ -13,8 +13,12 @@ import (
 func argumentRows() []row {
 	removal := func(name, where string, count int, open opener, peer tool) row {
 		return row{
-			name: name, title: "rm with an argument for each file, " + where,
-			files: manyFiles(count, kib), from: local, to: emptied(open), tools: []tool{godwitRm, peer},
+			name:  name,
+			title: "rm with an argument for each file, " + where,
+			files: manyFiles(count, kib),
+			from:  local,
+			to:    emptied(open),
+			tools: []tool{godwitRm, peer},
 		}
 	}
 	return []row{
@@ -24,12 +28,20 @@ func argumentRows() []row {
 		removal("rm-ftp", "on a distant FTP server", 20, distantCommands(pureFTPd), godwitRmList),
 		removal("rm-webdav", "on a distant WebDAV server", 20, webdavDistant, godwitRmList),
 		{
-			name: "cp-folders", title: "cp -r with 100 folders as arguments",
-			files: separateFolders(10_000), from: local, to: merged, tools: []tool{godwitCpFolders, synced(plainCpFolders)},
+			name:  "cp-folders",
+			title: "cp -r with 100 folders as arguments",
+			files: separateFolders(10_000),
+			from:  local,
+			to:    merged,
+			tools: []tool{godwitCpFolders, synced(plainCpFolders)},
 		},
 		{
-			name: "check-content", title: "Comparing the content of two local folders",
-			files: separateFolders(10_000), from: local, to: filled(local), tools: []tool{godwitCheck, diff},
+			name:  "check-content",
+			title: "Comparing the content of two local folders",
+			files: separateFolders(10_000),
+			from:  local,
+			to:    filled(local),
+			tools: []tool{godwitCheck, diff},
 		},
 	}
 }

@@ -91,16 +91,19 @@ func TestRmListsTheFolderOfManyArgumentsOnce(t *testing.T) {
 	at := func(password, name string) string {
 		return "ftp://" + ftptest.User + ":" + password + "@" + server.Addr + "/" + name
 	}
-	remove := func(code int, password string) string {
-		return w.godwit(t, code, "rm", at(password, "locked"), at(password, "b c"), at(password, "a"))
+	remove := func(code int, password string, flags ...string) string {
+		return w.godwit(t, code, append([]string{"rm", at(password, "locked"), at(password, "b c"), at(password, "a")}, flags...)...)
 	}
-	if remove(3, "wrong"); logins.Load() != 1 {
+	remove(3, "wrong")
+	if logins.Load() != 1 {
 		t.Errorf("a wrong password was sent %d times, want once", logins.Load())
 	}
-	w.godwit(t, 0, "rm", "--dry-run", at(ftptest.Password, "a"))
-	forOne := listings.Swap(0)
-	if out := remove(7, ftptest.Password); !strings.Contains(out, "/locked: ") || listings.Load() != forOne {
-		t.Errorf("got %d listing commands, want %d, and an error for the locked file:\n%s", listings.Load(), forOne, out)
+	remove(0, ftptest.Password, "--dry-run")
+	if listings.Load() != 1 {
+		t.Errorf("got %d listings, want 1", listings.Load())
+	}
+	if out := remove(7, ftptest.Password); !strings.Contains(out, "/locked: ") {
+		t.Errorf("the output lacks an error for the locked file:\n%s", out)
 	}
 	if left := filesIn(t, root); len(left) != 2 {
 		t.Errorf("the server has %v, want the locked and the other file", left)

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -34,7 +35,8 @@ func (r *removal) nextBatch(targets []*removalTarget) (folder *pb.Endpoint, path
 		for ok && !strings.HasPrefix(at.URL(), outer) {
 			outer, ok = place.ParentURL(outer)
 		}
-		if size += len(at.URL()); !ok || size > removalBytes {
+		size += len(at.URL())
+		if !ok || size > removalBytes {
 			break
 		}
 		common = outer
@@ -48,12 +50,13 @@ func (r *removal) nextBatch(targets []*removalTarget) (folder *pb.Endpoint, path
 	return folder, paths
 }
 
-// file returns the target's location, and reports whether a file with that name is all that the target would select.
+// file returns the target's location, and reports whether the target may be part of a batch.
 func (t *removalTarget) file() (place.Place, bool) {
 	at, invalid := place.Parse(t.request.GetPlace().GetUrl(), "")
 	selects := t.wildcard != nil || proto.Size(t.request.GetFilter()) > 0
 	mayBeFolder := at.IsFolder() || (t.request.GetRecursive() && at.Scheme().HasBuckets()) // beside an object of that name
-	return at, invalid == nil && !selects && !mayBeFolder
+	isPlain := invalid == nil && cli.Printable(at.Path()) == at.Path()                     // other arguments are printed unlike entries
+	return at, isPlain && !selects && !mayBeFolder
 }
 
 // findBatch looks up the files of the next batch, and returns the number of targets that it covers. Its only error is a
