@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -23,7 +22,11 @@ func CommandDataDir(lookup func(string) (string, bool)) (string, error) {
 		return "", err
 	}
 	// Unlike $TMPDIR, /var/tmp is the same in all sessions, and survives a reboot.
-	return dataDirChoice{local: "/var/tmp", fileSystemOf: disk.FileSystemOf, lock: disk.TryLock}.choose(usual)
+	dir, err := dataDirChoice{local: "/var/tmp", fileSystemOf: disk.FileSystemOf, lock: disk.TryLock}.choose(usual)
+	if err != nil {
+		return "", err
+	}
+	return keptSpare(dir), nil
 }
 
 // dataDirChoice holds the dependencies of CommandDataDir that tests replace.
@@ -34,10 +37,7 @@ type dataDirChoice struct {
 }
 
 func (c dataDirChoice) choose(usual string) (string, error) {
-	existing := filepath.Join(usual, config.StateFolder) // it may be a symlink to a local disk
-	for _, err := os.Stat(existing); errors.Is(err, fs.ErrNotExist); _, err = os.Stat(existing) {
-		existing = filepath.Dir(existing)
-	}
+	existing := nearestExisting(filepath.Join(usual, config.StateFolder)) // it may be a symlink to a local disk
 	system := c.fileSystemOf(existing)
 	own := config.MachineFolder(usual)
 	sum := sha256.Sum256([]byte(own))

@@ -441,6 +441,12 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	if err != nil {
 		return nil, statestore.OpenError(err)
 	}
+	if log, ok := records.(*recordlog.Log); ok && n.role.ofCommand() {
+		useReserve(n.cfg.DataDir, log)
+		log.Blocked = func() {
+			n.cfg.Logger.ErrorContext(ctx, "waiting for another godwit process that has locked the data folder; if it is suspended, resume or end it")
+		}
+	}
 	records = statestore.WithClient(records)
 	n.records = records
 	client, _ := records.(*statestore.Client)

@@ -27,6 +27,7 @@ import (
 	"godwit/node/secret"
 	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/disk"
 	"godwit/storage/state/recordlog"
 	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
@@ -114,6 +115,14 @@ func (r *released) writeWindow() {
 		lock := fmt.Sprintf("window/stdout/other%d.lock", i)
 		r.writeFile(lock, "")
 		defer r.remove(lock)
+		held, err := os.Open(r.path(lock))
+		if err == nil {
+			defer held.Close()
+			err = disk.Lock(held)
+		}
+		if err != nil {
+			r.Fatal(err)
+		}
 	}
 	cmd := r.command(windowDownload...)
 	out, err := cmd.StdoutPipe()

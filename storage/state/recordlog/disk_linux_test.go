@@ -1,7 +1,9 @@
 package recordlog_test
 
 import (
+	"bytes"
 	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,5 +24,24 @@ func TestFullDisk(t *testing.T) {
 	}
 	if _, err := records.Get(t.Context(), "k"); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestMakeRoom(t *testing.T) {
+	folder := storagetest.SmallDisk(t)
+	records := openRecords(t, filepath.Join(folder, "records"))
+	filler := filepath.Join(folder, "filler")
+	_ = os.WriteFile(filler, make([]byte, 8<<20), 0o600) // fills the disk
+	body := bytes.Repeat([]byte("x"), 1<<20)
+	records.MakeRoom = func() bool { return false }
+	if _, err := records.Create(t.Context(), "k", body); !errors.Is(err, storage.ErrFull) {
+		t.Fatalf("without room: got %v", err)
+	}
+	records.MakeRoom = func() bool { return os.Remove(filler) == nil }
+	if _, err := records.Create(t.Context(), "k", body); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := openRecords(t, filepath.Join(folder, "records")).Get(t.Context(), "k"); err != nil || !bytes.Equal(got.Body, body) {
+		t.Errorf("got %d bytes and %v", len(got.Body), err)
 	}
 }

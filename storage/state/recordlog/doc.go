@@ -45,7 +45,7 @@
 // appears to have a gap.
 //
 // If the disk is full, fully written entries are kept and the others fail with ErrFull. Deletes also fail, because
-// they append entries.
+// they append entries. [Log.MakeRoom] can free space first.
 //
 // If a sync fails, the writes waiting for it fail with ErrUnknown. The file is never synced again, because the kernel
 // may have dropped the data and would then report success. The failure is recorded in the lock file for all processes.

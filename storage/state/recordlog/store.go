@@ -32,6 +32,11 @@ const minGarbage = 2 << 20
 // Log is a [storage.RecordStore] kept in a single folder, which may be shared by several processes on the same machine.
 // Use [Open] to create a Log and [Log.Close] to close its files. It runs goroutines only while there are writes.
 type Log struct {
+	// MakeRoom, if not nil, is called when the disk is full. If it returns true, the write is tried again. Blocked, if not
+	// nil, is called when another process has kept a write waiting for several seconds. Set them before the first call.
+	MakeRoom func() bool
+	Blocked  func()
+
 	// root is the folder, and path is the log file in it.
 	root, path string
 	lock       *os.File

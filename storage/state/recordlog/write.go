@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"time"
 
 	"godwit/storage"
 	"godwit/storage/disk"
@@ -24,7 +25,30 @@ func (l *Log) drain() {
 		if l.queue.stopIfEmpty() {
 			return
 		}
-		l.runBatch(disk.Lock(l.lock))
+		l.runBatch(l.lockForBatch())
+	}
+}
+
+// blockedAfter is how long a write waits for the lock before [Log.Blocked] is called.
+const blockedAfter = 4 * time.Second
+
+func (l *Log) lockForBatch() error {
+	if l.Blocked != nil {
+		defer time.AfterFunc(blockedAfter, l.Blocked).Stop()
+	}
+	return disk.Lock(l.lock)
+}
+
+// writeEntries writes to the log, and asks for space if the disk is full.
+func (l *Log) writeEntries(f *os.File, entries []byte, offset int64) (int, error) {
+	for {
+		n, err := l.sys.writeAt(f, entries, offset)
+		if err == nil || l.MakeRoom == nil {
+			return n, err
+		}
+		if disk.KindOf(err, "") != storage.ErrFull || !l.MakeRoom() {
+			return n, err
+		}
 	}
 }
 
@@ -92,7 +116,7 @@ func (l *Log) append(batch []*op) error {
 	for _, o := range batch {
 		a.add(o)
 	}
-	a.write(l.sys)
+	a.write(l.writeEntries)
 	if size <= maxSpare {
 		l.spare = appender{buf: a.buf, undo: a.undo}
 	}
@@ -313,12 +337,12 @@ func (a *appender) entry(o *op) {
 
 // write appends the entries with one system call. After a short write, the complete entries are
 // kept, because other processes may have read them. All later operations of the batch fail.
-func (a *appender) write(sys systemCalls) {
+func (a *appender) write(writeAt func(*os.File, []byte, int64) (int, error)) {
 	if len(a.buf) == 0 {
 		return
 	}
 	v := a.view
-	n, err := sys.writeAt(v.f, a.buf, v.end)
+	n, err := writeAt(v.f, a.buf, v.end)
 	if err == nil {
 		v.end += int64(len(a.buf))
 		return

@@ -3,6 +3,7 @@ package create
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -86,6 +87,7 @@ func (c *command) handler(run func(context.Context, []string) error) func(*cobra
 			return err
 		}
 		c.CustomID = c.transfer.GetId() != ""
+		c.Target.NeedsNoRecords = c.needsNoRecords()
 		c.ssh.App = c.App
 		c.ssh.Personal = c.local()
 		c.places.TypedEndpoint = c.isTyped("source-endpoint-url")
@@ -108,4 +110,11 @@ func (c *command) handler(run func(context.Context, []string) error) func(*cobra
 			return run(client.WithPlaceRetries(ctx, c.retries, c.waitPrinter()), args)
 		})
 	}
+}
+
+// needsNoRecords reports whether the command only reads its source, and no other command or job has a part in it.
+func (c *command) needsNoRecords() bool {
+	stateful := []string{"group", "completion-group", "no-start", "method", "body", "data-raw", "data-binary"}
+	onlyReads := slices.Contains([]kind{getCmd, lsCmd, checkCmd}, c.kind)
+	return onlyReads && !slices.ContainsFunc(stateful, c.App.Given)
 }

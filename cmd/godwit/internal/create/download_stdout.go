@@ -2,23 +2,16 @@ package create
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
 	"godwit/node/health/shortage"
-	"godwit/storage/disk"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
-
-// minShare is the smallest share of the free disk space, in bytes, that a download to standard output normally gets for
-// buffering. A smaller limit would save no space.
-const minShare = 16 << 20
 
 // stdoutTarget handles downloads to standard output.
 type stdoutTarget struct {
@@ -27,7 +20,7 @@ type stdoutTarget struct {
 	// chosen reports whether the download goes to standard output.
 	chosen bool
 	// lock prevents other commands from using the download's buffer file.
-	lock *os.File
+	lock *session.PipeLock
 }
 
 // redirect returns "-" if dest refers to standard output or the null device, and otherwise returns dest unchanged.
@@ -53,26 +46,32 @@ func (o *stdoutTarget) file(url string) (string, error) {
 	if o.Detached() {
 		return "", cli.Usagef("--detach cannot be used when writing to standard output")
 	}
-	dir, err := o.Target.DataFolder(o.App.Lookup)
+	dir, err := o.Target.UsableFolder(o.App)
 	if err != nil {
 		return "", err
 	}
-	file, lock, err := lockFreeName(filepath.Join(dir, "stdout", request.DeriveID(place.RedactURL(url), "stdout")))
-	if err != nil {
+	if o.lock, err = session.LockOutput(dir, request.DeriveID(place.RedactURL(url), "stdout")); err != nil {
 		return "", cli.Usagef("cannot use data folder: %s; use --data-dir to choose a different one", cli.Printable(err.Error()))
 	}
-	o.lock = lock
-	if err := removeIfDiscarded(file); err != nil {
-		return "", err
+	return o.lock.Buffer(), removeIfDiscarded(o.lock.Buffer())
+}
+
+// unlock lets other commands use the file.
+func (o *stdoutTarget) unlock() { o.lock.Unlock() }
+
+// minShare is the smallest share of the free disk space, in bytes, that a download to standard output normally gets for
+// buffering. A smaller limit would save no space.
+const minShare = 16 << 20
+
+// window returns the size limit of the buffer file, or nil if the free space is unknown. Other commands that buffer a
+// pipe see the same free space, so half of it is split among all of them.
+func (o *stdoutTarget) window(s *session.Session) *int64 {
+	free, err := shortage.FreeSpace(filepath.Dir(o.lock.Buffer()))
+	if err != nil {
+		return nil
 	}
-	if free, err := shortage.FreeSpace(dir); err == nil {
-		// Limit the size of the on-disk buffer. Other commands that are downloading to standard output see the same
-		// free space, so split half of it among all of them.
-		locks, _ := fs.Glob(os.DirFS(filepath.Dir(file)), "*.lock")
-		half := int64(free / 2)
-		o.transfer.WindowSize = new(max(half/int64(max(len(locks), 1)), min(half, minShare), 1))
-	}
-	return file, nil
+	half := int64(free / 2)
+	return new(max(half/s.CountPipes(), min(half, minShare), 1))
 }
 
 // removeIfDiscarded removes a buffer file that a killed command left incomplete. Data is discarded from the start of
@@ -89,48 +88,4 @@ func removeIfDiscarded(file string) error {
 		return os.Remove(file)
 	}
 	return nil
-}
-
-// unlock lets other commands use the file.
-func (o *stdoutTarget) unlock() {
-	if o.lock != nil {
-		_ = os.Remove(o.lock.Name()) // a leftover lock file is empty and harmless
-		_ = o.lock.Close()
-	}
-}
-
-// lockFreeName returns the first of name, name-2, name-3… that no other process has locked, along with the acquired
-// lock file.
-func lockFreeName(name string) (string, *os.File, error) {
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return "", nil, err
-	}
-	for n, free := 1, name; ; {
-		f, err := os.OpenFile(free+".lock", os.O_RDWR|os.O_CREATE, 0o600)
-		if err != nil {
-			return "", nil, err
-		}
-		locked, err := disk.TryLock(f)
-		if locked && isPresent(f) {
-			return free, f, nil
-		}
-		if err = errors.Join(err, f.Close()); err != nil {
-			return "", nil, err
-		}
-		if !locked {
-			n++
-			free = fmt.Sprintf("%s-%d", name, n)
-		}
-	}
-}
-
-// isPresent reports whether the open lock file f still exists at its path. The previous lock holder may have removed
-// it.
-func isPresent(f *os.File) bool {
-	opened, err := f.Stat()
-	if err != nil {
-		return false
-	}
-	present, err := os.Stat(f.Name())
-	return err == nil && os.SameFile(opened, present)
 }

@@ -144,7 +144,9 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		if file, ok := c.App.Stdout.(*os.File); ok {
 			defer func() { _ = file.Close() }()
 		}
-		return c.ToStdout(ctx, s, all[0].request.Message())
+		want := all[0].request.Message()
+		want.WindowSize = c.stdout.window(s)
+		return c.ToStdout(ctx, s, want)
 	case isList:
 		if err := c.newSpellingCheck(s).addFiles(ctx, c.checks.sharing(all, (*file).spelling)); err != nil {
 			return err

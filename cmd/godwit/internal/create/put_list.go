@@ -88,7 +88,7 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 	if base := filepath.Base(at); below == "" && !strings.HasSuffix(at, "/") && base != "." && base != ".." {
 		below = base
 	}
-	dataFolder, err := c.Target.DataFolder(c.App.Lookup)
+	dataFolder, err := c.Target.UsableFolder(c.App)
 	if err != nil {
 		return nil, err
 	}

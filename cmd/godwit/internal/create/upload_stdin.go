@@ -38,14 +38,20 @@ func (u *uploader) putInput(ctx context.Context, s *session.Session, t *pb.Trans
 // the upload starts early and streams the remainder. This is possible only if the command stays in the foreground.
 func (u *uploader) putFrom(ctx context.Context, s *session.Session, t *pb.Transfer, input io.Reader) error {
 	start := &startReader{r: &contextReader{ctx: ctx, r: input}}
+	var lock *session.PipeLock
 	if s.Embedded() && !u.Detached() && !u.NoStart && place.SchemeOf(t.GetDestination().GetUrl()).HasBuckets() {
-		start.isFull = s.SpoolIsFull
+		var err error
+		if lock, err = s.LockInput(); err != nil {
+			return cli.Usagef("cannot use data folder: %s; use --data-dir to choose a different one", cli.Printable(err.Error()))
+		}
+		defer lock.Unlock()
+		start.isFull = func(size int64) bool { return s.SpoolIsFull(size * s.CountPipes()) }
 	}
 	if err := u.spool(ctx, s, t, start); err != nil {
 		return err
 	}
 	if start.full {
-		return u.stream(ctx, s, t, input)
+		return u.stream(ctx, s, t, input, lock)
 	}
 	return u.RunOne(ctx, s, t)
 }

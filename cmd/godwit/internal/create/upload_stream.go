@@ -53,7 +53,7 @@ func (s *startReader) Read(p []byte) (int, error) {
 }
 
 // stream uploads the spooled source of t, followed by rest.
-func (u *uploader) stream(ctx context.Context, s *session.Session, t *pb.Transfer, rest io.Reader) (err error) {
+func (u *uploader) stream(ctx context.Context, s *session.Session, t *pb.Transfer, rest io.Reader, lock *session.PipeLock) (err error) {
 	if !u.Quiet.Quiet && u.App.Format != cli.JSON {
 		fmt.Fprintln(u.App.Stderr, "Streaming the rest of the input to save disk space. This upload cannot be resumed.")
 	}
@@ -61,6 +61,9 @@ func (u *uploader) stream(ctx context.Context, s *session.Session, t *pb.Transfe
 	pipeCtx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
 	if t.Source.Url, err = s.Pipe(pipeCtx, t.GetSource().GetUrl(), rest); err != nil {
+		return err
+	}
+	if err := lock.SetSource(t.GetSource().GetUrl()); err != nil {
 		return err
 	}
 	t.PartSize = cmp.Or(t.GetPartSize(), streamPart)

@@ -67,6 +67,8 @@ func transferSteps(t *pb.Transfer) steps {
 	switch status := t.GetStatus(); {
 	case status == pb.Transfer_IDLE:
 		return steps{"start", "cancel"}
+	case session.Unattended(t) && isPipe(t): // only its command can continue it
+		return steps{"show", "cancel"}
 	case !client.Terminal(status):
 		return steps{"resume", "cancel"}
 	case status == pb.Transfer_COMPLETED:
@@ -77,6 +79,11 @@ func transferSteps(t *pb.Transfer) steps {
 		return steps{"explain", "ack"}
 	}
 	return steps{"retry", "ack"}
+}
+
+// isPipe reports whether a transfer writes to the standard output of a command, or streams its standard input.
+func isPipe(t *pb.Transfer) bool {
+	return t.GetWindowSize() > 0 || strings.HasSuffix(t.GetSource().GetUrl(), request.PipeSuffix)
 }
 
 // mayHaveExpired reports whether a download may have failed because its URL expired. This is assumed if the server

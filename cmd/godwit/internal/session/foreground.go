@@ -142,12 +142,15 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 	_ = g.Wait() // the functions return no errors
 }
 
+// commandEnded is the reason for canceling a transfer that cannot continue without its command.
+const commandEnded = "its command ended"
+
 // Abandon cancels a transfer that cannot continue without its command, even if ctx is already canceled.
 func (s *Session) Abandon(ctx context.Context, id string) {
 	s.stopBy = time.Now().Add(stopTimeout)
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), s.stopBy)
 	defer cancel()
-	_, _ = s.Cancel(ctx, id, "its command ended") // on error, the transfer fails the next time it runs
+	_, _ = s.Cancel(ctx, id, commandEnded) // on error, the transfer fails the next time it runs
 }
 
 // PauseInterrupted pauses the sync run of an interrupted command, unless the run is a background job. This is necessary

@@ -100,8 +100,11 @@ func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
 }
 
 func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error) {
-	dir, err := t.DataFolder(a.Lookup)
+	dir, err := t.UsableFolder(a)
 	if err != nil {
+		return nil, err
+	}
+	if err := t.makeRoom(dir); err != nil {
 		return nil, err
 	}
 	b := newBackgroundWork(a, t, dir)
@@ -131,6 +134,7 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if b.work != nil {
 		b.work.HasSecret = background.RemotesWithSecret(ctx, c.Remote)
 	}
+	s.removeKilledPipes(ctx)
 	return s, nil
 }
 

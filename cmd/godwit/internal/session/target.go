@@ -44,6 +44,10 @@ type Target struct {
 	Quiet  bool
 	// Configure, if not nil, changes how the command attaches to an embedded node.
 	Configure func(*node.EmbedConfig)
+	// NeedsNoRecords is set for a command that is safe to run without the records of earlier commands.
+	NeedsNoRecords bool
+	// usable caches the result of [Target.UsableFolder].
+	usable string
 	// opened caches the session opened by [Target.Session].
 	opened *Session
 }
@@ -86,14 +90,6 @@ func (t *Target) checkNamespace(a *cli.App) error {
 		return cli.Usagef("-n is short for --namespace, which requires --server; add --server, or omit -n")
 	}
 	return nil
-}
-
-// DataFolder returns the absolute path of the data folder.
-func (t *Target) DataFolder(lookup func(string) (string, bool)) (string, error) {
-	if t.DataDir == "" {
-		return node.CommandDataDir(lookup)
-	}
-	return filepath.Abs(t.DataDir)
 }
 
 // fillKeys fills in the unset credential files from --keys-dir, which may be a client's or a node's folder.

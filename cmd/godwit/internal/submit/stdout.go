@@ -146,17 +146,5 @@ func mayHaveDiscarded(t *pb.Transfer) bool {
 func deleteDownload(ctx context.Context, s *session.Session, t *pb.Transfer) error {
 	ctx, cancel := withGrace(ctx, 3*time.Second)
 	defer cancel()
-	// A download that is already publishing its file finishes in spite of the cancellation.
-	if canceled, err := s.Cancel(ctx, t.GetId(), ""); err == nil && !client.Terminal(canceled.GetStatus()) {
-		for _, err := range s.WatchAndResume(ctx, t.GetId()) {
-			if err != nil {
-				return err
-			}
-		}
-	}
-	if err := s.Delete(ctx, t.GetId()); err != nil {
-		return err
-	}
-	_ = os.Remove(place.NameInStore(t.GetDestination().GetUrl())) // the file exists only if the download completed
-	return nil
+	return s.DeleteDownload(ctx, t)
 }
