@@ -64,7 +64,6 @@ func (t *Target) makeRoom(dataDir string) error {
 		keep = node.ReserveForManaging
 	case Looks:
 		keep = node.ReserveForCanceling
-	case Ends:
 	}
 	if err := node.MakeRoom(dataDir, keep); err != nil {
 		return cli.WithAdvice(err, "Free up disk space, or choose another folder with --data-dir.")

@@ -102,18 +102,9 @@ func (l *PipeLock) Unlock() {
 // CountPipes returns the number of commands that buffer a pipe in the data folder. It requires an embedded session.
 func (s *Session) CountPipes() int64 { return int64(max(len(s.pipeLocks()), 1)) }
 
+// pipeLocks returns the paths of the lock files in both folders, relative to the data folder.
 func (s *Session) pipeLocks() []string {
-	return slices.Concat(
-		filesIn(filepath.Join(s.background.folder.DataDir, outputFolder), "*"+lockSuffix),
-		filesIn(filepath.Join(s.background.folder.DataDir, inputFolder), "*"+lockSuffix))
-}
-
-// filesIn returns the paths of the files in folder whose names match pattern.
-func filesIn(folder, pattern string) []string {
-	names, _ := fs.Glob(os.DirFS(folder), pattern) // the patterns are valid
-	for i, name := range names {
-		names[i] = filepath.Join(folder, name)
-	}
+	names, _ := fs.Glob(os.DirFS(s.background.folder.DataDir), "std*/*"+lockSuffix) // the pattern is valid
 	return names
 }
 
@@ -122,12 +113,12 @@ func (s *Session) removeKilledPipes(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, killedPipesTimeout)
 	defer cancel()
 	for _, name := range s.pipeLocks() {
-		lock, _ := tryPipeLock(name, 0)
+		lock, _ := tryPipeLock(filepath.Join(s.background.folder.DataDir, name), 0)
 		if lock == nil {
 			continue
 		}
 		remove := s.cancelInput
-		if filepath.Base(filepath.Dir(name)) == outputFolder {
+		if path.Dir(name) == outputFolder {
 			remove = s.removeOutput
 		}
 		if remove(ctx, lock) {
@@ -158,7 +149,7 @@ func (s *Session) cancelInput(ctx context.Context, lock *PipeLock) bool {
 
 // removeOutput deletes the download and the buffer of a lock, and reports whether that is done.
 func (s *Session) removeOutput(ctx context.Context, lock *PipeLock) bool {
-	folder, name := filepath.Split(lock.Buffer())
+	name := filepath.Base(lock.Buffer())
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: name}) {
 		if err != nil {
 			return false
@@ -167,9 +158,7 @@ func (s *Session) removeOutput(ctx context.Context, lock *PipeLock) bool {
 			return false
 		}
 	}
-	for _, file := range append(filesIn(folder, "."+name+".*"), lock.Buffer()) {
-		_ = os.Remove(file) // it exists only if its record was lost
-	}
+	_ = os.Remove(lock.Buffer()) // it exists only if its transfer was deleted after it completed
 	return true
 }
 
