@@ -74,7 +74,7 @@ func (h *smallHome) fill() {
 	f, err := os.OpenFile(filepath.Join(h.home, "filler"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	h.check(err)
 	defer f.Close()
-	if _, err := f.Write(make([]byte, 8*mib)); !errors.Is(err, syscall.ENOSPC) {
+	if _, err := f.Write(make([]byte, 9*mib)); !errors.Is(err, syscall.ENOSPC) {
 		h.Fatalf("got %v, want a full disk", err)
 	}
 }

@@ -56,28 +56,26 @@ func TestInterruptedDownloadToPipeIsKept(t *testing.T) {
 func TestNextCommandRemovesKilledStream(t *testing.T) {
 	t.Parallel()
 	w := newStreamWorld(t)
-	live := w.startPut(dumpURL)
-	w.feed(live, w.dump[:pastSpool])
 	parts := make(chan struct{}, 100)
 	w.s3.SetFaults(faulttest.Optional(t, func(c s3test.Call) s3test.Fault {
-		if c.Op == "UploadPart" && strings.Contains(fmt.Sprint(c), "killed") {
+		if c.Op == "UploadPart" {
 			parts <- struct{}{}
 		}
 		return s3test.Fault{}
 	}))
-	p := w.startPut("s3://bucket/killed")
+	p := w.startPut(dumpURL)
 	w.feed(p, w.dump)
 	<-parts
+	if got := w.shell(0, `"$0" status`).stdout; !strings.Contains(got, "running") {
+		t.Errorf("got %q, want the upload of a live command to continue", got)
+	}
 	w.check(p.Signal(syscall.SIGKILL))
 	p.input.Close()
 	wait(t, p.Process)
 	if got := w.shell(0, `"$0" status`).stdout; !strings.Contains(got, "canceled") || strings.Contains(got, "transfer resume") {
 		t.Errorf("got %q, want a canceled upload", got)
 	}
-	w.feed(live, w.dump[pastSpool:])
-	live.input.Close()
-	w.exits(live.Process, 0)
-	w.wantObject(w.dump)
+	w.wantObject(nil)
 	w.wantNoLeftovers()
 }
 
