@@ -256,6 +256,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 		},
 	}
 	n.access.Private = append(n.access.Private, n.state.PrivatePaths()...)
+	n.access.Private = append(n.access.Private, filepath.Join(n.cfg.DataDir, reserveFile))
 	for _, issuer := range n.cfg.Issuers {
 		n.access.Private = append(n.access.Private, issuer.KeysFile, issuer.CAFile, issuer.TokenFile)
 	}
