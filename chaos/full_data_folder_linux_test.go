@@ -154,7 +154,8 @@ func TestCancelFreesAFullDisk(t *testing.T) {
 	}
 	// Other commands must not use up the reserve.
 	for i := 0; godwit(t, h.env(), "cp", h.file("order"), h.file("copy"), "--if-exists", "overwrite").code == 0; i++ {
-		if h.fill(); i > 32 {
+		h.fill()
+		if i > 32 {
 			t.Fatal("no command was refused")
 		}
 	}

@@ -1,6 +1,7 @@
 package recordlog
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/storage/disk"
 )
@@ -34,7 +36,7 @@ const blockedAfter = 4 * time.Second
 
 func (l *Log) lockForBatch() error {
 	if l.Blocked != nil {
-		defer time.AfterFunc(blockedAfter, l.Blocked).Stop()
+		defer time.AfterFunc(blockedAfter, panics.Guard(context.Background(), l.Blocked)).Stop()
 	}
 	return disk.Lock(l.lock)
 }
