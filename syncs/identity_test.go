@@ -40,7 +40,7 @@ var optionFields = map[string]string{
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
 		CompletionGroup Resolver MaxSize MaxTime Listed ListID AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
 		CreatedByUser SourceMount DestinationMount SourceUUID DestinationUUID NameLater KeepOtherURL ReplaceOtherURL ListedSize KeepIdentical WindowSize
-		StableFor Recheck IfNewer ListRun`,
+		StableFor Recheck IfNewer Updates ListRun`,
 }
 
 func singleRun(changes ...func(*plan.Spec)) *plan.Spec {

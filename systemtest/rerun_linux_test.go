@@ -199,12 +199,12 @@ func TestAcknowledgeRemovesTheBytesOfAFailure(t *testing.T) {
 	}))
 	defer server.Close()
 	// Without the label, the transfer is like that of a command, which resumes when it is repeated.
-	for label, want := range map[string]int{"true": 0, "false": 1} {
+	for label, want := range map[string]int{"true": 0, "false": 2} { // the partial file and its claim
 		m := w.open()
 		fresh.Store(true)
 		folder := w.dir + "/" + label
 		failed, _ := w.run(m, godwit.Request{URL: server.URL, Path: folder + "/a", Labels: map[string]string{"godwit/keep": label}})
-		if files := must(os.ReadDir(folder)); failed.Status != godwit.Failed || len(files) != 1 {
+		if files := must(os.ReadDir(folder)); failed.Status != godwit.Failed || len(files) != 2 {
 			t.Fatalf("the download has left %v, and its state is %+v", files, failed)
 		}
 		check(t, failed.Acknowledge(w.ctx))

@@ -82,6 +82,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onOpenFailed(ev)
 	case SourceChecked:
 		m.onSourceChecked(ev)
+	case Claimed:
+		m.onClaimed(ev)
 	case Begun:
 		m.onBegun(ev)
 	case PartsFound:

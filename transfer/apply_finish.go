@@ -112,9 +112,6 @@ func (m *machine) onPublished(ev Published) {
 	m.CRC64 = ev.CRC64
 	m.HasCRC64 = !ev.NoCRC64
 	m.Gen.Stored = ev.ETag
-	if m.Gen.Warning == nil && !m.Spec.ReplaceOtherURL && !m.Spec.RemoveSource { // leave room for their more important warnings
-		m.Gen.Warning = ev.Warning
-	}
 	if m.Gen.Upload == (UploadRef{}) {
 		m.Begins++ // the token cannot be reused
 		m.MaybeBegun = false
@@ -175,7 +172,7 @@ func (m *machine) onOpenFailed(ev OpenFailed) {
 		m.onSourceOpenFailed(ev.Err)
 	case m.partRefused(ev.Err):
 		m.requestWhole(ev.Err)
-	case ev.Err.Code == errcode.OtherCopy && m.hasPlan() && m.hasFailedTooOften():
+	case ev.Err.Code == errcode.OtherCopy && m.hasPlan() && (m.hasFailedTooOften() || m.hasUnconfirmedParts()):
 		m.onChanged(nil)
 	default:
 		m.onSourceFailed(ev.Err)

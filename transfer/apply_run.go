@@ -106,6 +106,15 @@ func (m *machine) onGranted() {
 
 // beginCopy starts or resumes the data transfer.
 func (m *machine) beginCopy() {
+	if m.UsesClaims() && !m.Spec.NameLater {
+		m.claim()
+		return
+	}
+	m.continueCopy()
+}
+
+// continueCopy follows the claim, if there is one to take.
+func (m *machine) continueCopy() {
 	switch {
 	case m.uploads():
 		m.beginSending()
@@ -254,6 +263,9 @@ func (m *machine) onSameContent(ev Opened) {
 		if ev.Offset == 0 {
 			m.Gen.Warning = ev.Warning
 		}
+		if m.Gen.Adopted {
+			m.Gen.Validator.Resource = ev.Validator.Resource // the claim has only its hash
+		}
 		m.Gen.Validator.Revision = ev.Validator.Revision
 		m.Gen.Metadata = m.keptMetadata(&ev) // it can change while the content stays the same
 		m.fetchOrBegin()
@@ -375,6 +387,10 @@ func (m *machine) newGeneration(ev Opened) {
 		Resumable:  ev.Ranges && ev.Size >= 0 && (ev.Validator.Strong() || m.Spec.HasChecksum()),
 		Warning:    ev.Warning,
 	}
+	if m.isDelivered() {
+		m.acceptDelivery(ev.Validator)
+		return
+	}
 	m.warnIfShort(m.Gen.Plan.Size, ev.ReportedSize)
 	if m.comparable(ev.Checksum) {
 		m.Gen.ServerChecksum = ev.Checksum
@@ -471,6 +487,9 @@ func (m *machine) onPartsFound(ev PartsFound) {
 			continue
 		}
 		found.Add(p)
+	}
+	if m.Gen.Adopted && found.Complete(m.Gen.Plan) { // only a response shows the current version and its metadata
+		found.Drop(m.Gen.Plan.Count())
 	}
 	m.Gen.Ledger = found
 	m.Gen.Found = found.Bytes() > 0

@@ -21,6 +21,8 @@
 //
 //  1. The transfer waits for a slot (permission to run on the node). If the destination exists and is to be kept, it
 //     completes without a request, or fails if that file does not match the expected checksum or size.
+//     A command's download to a file first waits for the claim on its destination, and may adopt the partial file or
+//     the result of another download; see apply_claim.go and docs/adr/claims.md.
 //  2. It requests the first missing byte. The response provides the size and a validator, such as an ETag, that
 //     identifies the version. A web page or error message sent instead of the file is treated as an error and not saved.
 //     See also [Named].

@@ -22,6 +22,9 @@ type (
 		Offset int64
 		Whole  bool
 	}
+	// Claim waits until no download of another data folder writes to the destination. Token names the transfer's own
+	// partial file, and NextToken one that it adopts. The response is Claimed or StoreFailed.
+	Claim struct{ Token, NextToken string }
 	// CheckSource checks whether the source still has the version of the stored bytes. The response is SourceChecked.
 	CheckSource struct{}
 	// CheckDestination checks whether the destination exists.
@@ -116,6 +119,7 @@ func (Persist) effect()          {}
 func (Open) effect()             {}
 func (CheckSource) effect()      {}
 func (CheckDestination) effect() {}
+func (Claim) effect()            {}
 func (Begin) effect()            {}
 func (ListParts) effect()        {}
 func (Fetch) effect()            {}

@@ -176,6 +176,16 @@ type (
 	Named struct{ As *State }
 	// DestinationFree is the response to CheckDestination if the destination does not exist.
 	DestinationFree struct{}
+	// Claimed is the response to Claim. It is also the response to Begin if another download got there first.
+	Claimed struct {
+		// InsteadOf is the Begin that was not executed, or nil.
+		InsteadOf *Begin
+		// Adopted, if not zero, is the partial file of another download, renamed for this one. Content describes it.
+		Adopted UploadRef
+		Content content.Claim
+		// Delivery is the file that an awaited download of the same request published, or nil.
+		Delivery *Delivery
+	}
 	// Begun is the response to Begin.
 	Begun struct{ Upload UploadRef }
 	// PartsFound is the response to ListParts and lists the intact parts.
@@ -231,8 +241,6 @@ type (
 		NoCRC64 bool
 		// Verified is set if the store confirmed a checksum of the content it received.
 		Verified bool
-		// Warning is set to tell the user that an earlier download left a partial file behind.
-		Warning *errcode.Error
 	}
 	// CopyFailed reports that a server-side copy of the content, or of one part, failed.
 	CopyFailed struct{ StoreFailed }
@@ -391,6 +399,7 @@ func (KeptExamined) event()      {}
 func (ResultFound) event()       {}
 func (DestinationFree) event()   {}
 func (Named) event()             {}
+func (Claimed) event()           {}
 func (Begun) event()             {}
 func (PartsFound) event()        {}
 func (PartStored) event()        {}

@@ -43,6 +43,7 @@ func Difference(a, b *request.Spec) string {
 	there.ListRun = a.ListRun
 	there.Recheck = a.Recheck
 	there.IfNewer = a.IfNewer
+	there.Updates = a.Updates
 	if !usesFileServer(a) {
 		// Ignore the FTP and SFTP proxies. The CLI fills them in from the environment for every transfer.
 		there.Server().Network.FTPProxy = a.Server().Network.FTPProxy

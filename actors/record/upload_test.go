@@ -76,6 +76,8 @@ func fullState(d request.Direction) transfer.State {
 	s.Persisted = time.Time{}
 	s.PersistedBytes = 0
 	s.Gen.Found = false
+	s.Gen.Adopted = false
+	s.Delivery = nil
 	// A reason is stored in place of the operation, so an error has only one of them.
 	s.Err.Err = nil
 	s.Err.Op = ""

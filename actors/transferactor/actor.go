@@ -37,6 +37,8 @@ type transferActor struct {
 	buffer buffer     // a small file that is held in memory (small_file.go)
 	slot   slot       // the resources that the scheduler granted (requests.go)
 
+	claim destinationClaim // shared with downloads of other data folders (claim.go)
+
 	progress  progress  // measurements for the scheduler (progress.go)
 	reporting reporting // the last state sent to watchers, the shard and traces (reporting.go)
 
@@ -146,6 +148,8 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 		if !t.failWithHost(ctx, t.slot.abandonErr) && !t.describeSource(ctx, e) {
 			t.open(ctx, e)
 		}
+	case transfer.Claim:
+		t.takeClaim(ctx, e)
 	case transfer.CheckSource:
 		t.checkSource(ctx)
 	case transfer.CheckDestination:
@@ -183,6 +187,7 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 		if !t.endFlushing() {
 			ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		}
+		t.releaseClaim(ctx)
 	case transfer.After:
 		t.Later(ctx, e.Delay, &effectDue{e.Effect})
 	case endIsolation:
@@ -212,6 +217,7 @@ func (t *transferActor) OnResult(ctx actor.Context, msg any) {
 		}
 	case *runStopped:
 		t.state.OnWire += msg.run.TakeOnWire()
+	case *claimReleased:
 	case *recordRemoved:
 		t.onRemoved(ctx, msg)
 	case *tick:

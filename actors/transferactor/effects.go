@@ -117,14 +117,12 @@ func (t *transferActor) runWork(ctx actor.Context, work func(context.Context) tr
 	workContext := t.workContext()
 	search := t.resultSearch()
 	kept := t.keptCheck()
-	leftovers := t.leftoverSearch()
 	run.Begin()
 	t.Go(ctx, func(context.Context) any {
 		defer run.Done()
 		ev := work(workContext)
 		ev = search.review(workContext, ev)
 		ev = kept.review(workContext, ev)
-		ev = leftovers.review(workContext, ev)
 		if run.Context().Err() != nil || ev == nil {
 			return nil
 		}
@@ -143,6 +141,7 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 	}
 	if e.Offset > 0 && !t.state.Spec.HasChecksum() { // with a checksum, the digest detects a changed source instead
 		req.Validator = t.state.Gen.Validator
+		req.WholeIfChanged = t.state.Gen.Adopted && t.state.Attempts == 1 // the link may work only once
 	}
 	body := t.storedBody()
 	first := t.firstBytes()
@@ -271,6 +270,7 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 	}
 	inherited := t.stored.epoch > 1
 	mayHaveParts := !t.state.Phase.Terminal() && !t.state.Traits.InOrder
+	claim := t.claimForBegin(e, t.run)
 	do := t.runWork
 	if t.state.Phase.Terminal() { // look up the upload only to remove it
 		do = t.cleanUp
@@ -281,6 +281,9 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 	do(ctx, func(c context.Context) transfer.Event {
 		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)
+		}
+		if ev := claim(c); ev != nil {
+			return ev
 		}
 		opts.Metadata = to.Metadata
 		opts.Inherited = to.Inherited
@@ -409,7 +412,6 @@ func (t *transferActor) fetch(ctx actor.Context) {
 	gen := state.Gen
 	req := RequestFor(state, state.Server().URL(), 0, content.UnknownSize)
 	gen.Ledger = state.Gen.Ledger.Clone()
-	leftovers := t.leftoverSearch()
 	t.io.hedged.UseMirrors(state.CombinedSources())
 	cfg := fetch.Config{
 		Gen: gen,
@@ -427,7 +429,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 		Hash:        state.HashesOnTheFly(),
 		Digests:     state.Digests(),
 		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },
-		StoreFailed: func(err error) transfer.Event { return leftovers.review(run.Context(), storeFailed(err)) },
+		StoreFailed: func(err error) transfer.Event { return storeFailed(err) },
 		Received:    t.counter(t.cfg.Meter.Received),
 		Refetched:   t.cfg.Meter.Refetched,
 		Window:      t.followReader(ctx),

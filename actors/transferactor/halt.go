@@ -31,7 +31,7 @@ func (t *transferActor) queueEffects(effects []transfer.Effect) {
 // endsWithRun reports whether a queued effect is dropped when its run is halted.
 func endsWithRun(e any) bool {
 	switch e.(type) {
-	case transfer.Open, transfer.CheckDestination, transfer.Begin, transfer.ListParts, transfer.Fetch, transfer.Digest, transfer.Complete,
+	case transfer.Claim, transfer.Open, transfer.CheckDestination, transfer.Begin, transfer.ListParts, transfer.Fetch, transfer.Digest, transfer.Complete,
 		transfer.Discard, transfer.Probe, transfer.OpenSession, transfer.FindSession, transfer.Send, transfer.PrepareMove, transfer.RemoveSource:
 		return true
 	}

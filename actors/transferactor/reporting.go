@@ -200,6 +200,9 @@ func (t *transferActor) view() *record.View {
 		s.State.Gen.Ledger = parts.Ledger{} // its only part is still in memory
 	}
 	s.InFlight = t.shownInFlight(&s.State)
+	if why := t.claim.waitReason.Load(); why != nil && known.IsRunning() {
+		s.State.WaitReason = *why
+	}
 	if t.reporting.suspended && known.Phase.Status() == string(transfer.PhaseRunning) {
 		s.State.WaitReason = "waiting for the state store to become available"
 	}

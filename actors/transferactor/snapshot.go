@@ -120,6 +120,9 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	t.stored.phase = t.state.Phase
 	if store := t.store(); store != nil {
 		t.state.Traits = ends.Traits(store)
+		// A service has leases instead. The claim of a frozen node would keep another from taking over.
+		_, canClaim := store.(backend.Claimer)
+		t.state.Traits.Claims = canClaim && t.cfg.OnDemand
 	}
 	t.buffer.preferredPut = t.state.Traits.MaxPut
 	t.state.Traits.MaxPut = t.maxPut()

@@ -1,5 +1,5 @@
-# Mirrors a folder to a volume every night, without a service. The data folder is on the same volume, so
-# the next pod resumes after an eviction, and --delete knows which files earlier runs copied.
+# Mirrors a folder to a volume every night, without a service. Each pod starts with an empty data folder,
+# and resumes the large files of an evicted pod from the volume.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -18,12 +18,6 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      backoffLimit: 6
-      # An eviction does not count as a failure, and the next pod starts only after the previous one has stopped.
-      podFailurePolicy:
-        rules:
-          - action: Ignore
-            onPodConditions: [{type: DisruptionTarget, status: "True"}]
       template:
         spec:
           restartPolicy: Never
@@ -38,16 +32,16 @@ spec:
           containers:
             - name: godwit
               image: registry.example.com/godwit:TAG
-              args: [sync, "https://example.com/exports/", /volume/exports/, --delete]
-              env:
-                - {name: GODWIT_DATA_DIR, value: /volume/godwit}
+              args: [sync, "https://example.com/exports/", /volume/exports/, --delete=all]
               securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true
                 capabilities: {drop: [ALL]}
               volumeMounts:
                 - {name: volume, mountPath: /volume}
+                - {name: data, mountPath: /data}
                 - {name: tmp, mountPath: /tmp}
           volumes:
             - {name: volume, persistentVolumeClaim: {claimName: mirror}}
+            - {name: data, emptyDir: {}}
             - {name: tmp, emptyDir: {sizeLimit: 2Gi}}

@@ -235,14 +235,6 @@ type CloningSink interface {
 	Clone(source *os.File)
 }
 
-// LeftoverFinder is a [PartWriter] that can find the partial files of other uploads.
-type LeftoverFinder interface {
-	// Leftovers returns the partial files for the given location that were last written before the given time and are
-	// not known to be open for writing. It examines at most about maxNames folder entries, and skips any that it cannot
-	// read.
-	Leftovers(ctx context.Context, at Location, before time.Time, maxNames int64) []Pending
-}
-
 // Skip advances r to offset n, by seeking if possible and otherwise by discarding n bytes.
 func Skip(r io.Reader, n int64) error {
 	if s, ok := r.(io.Seeker); ok {

@@ -64,6 +64,8 @@ type Request struct {
 	// HasChecksum indicates that the caller verifies the content against a user-provided checksum, so any digest in a
 	// trailer is ignored.
 	HasChecksum bool
+	// WholeIfChanged asks a web server for the whole content instead of the range if it no longer has Validator's version.
+	WholeIfChanged bool
 	// AcceptUnconfirmed accepts content whose completeness cannot be determined, and sets Response.Warning. Otherwise
 	// reading such a body fails at the end.
 	AcceptUnconfirmed bool

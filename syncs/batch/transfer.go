@@ -82,10 +82,10 @@ func WaitReason(s *transfer.State) string {
 	switch {
 	case Outage(s) != nil:
 		return plan.RetryReason("a file", s.Err)
-	case s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseQueued:
-		return ""
 	case s.WaitReason != "":
 		return s.WaitReason
+	case s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseQueued:
+		return ""
 	case slices.Contains(s.Pauses, transfer.PauseApplication):
 		return "a transfer is paused; resume it: godwit transfer resume " + s.Spec.ID
 	case s.Err != nil:

@@ -1,6 +1,8 @@
 package content
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"strings"
 	"time"
 
@@ -84,7 +86,21 @@ func (v Validator) FromFileServer() bool { return place.SchemeOf(v.Resource).Rea
 
 // OtherResource reports whether two responses are known to come from different resources.
 func (v Validator) OtherResource(w Validator) bool {
-	return v.Resource != "" && w.Resource != "" && v.Resource != w.Resource
+	return v.Resource != "" && w.Resource != "" && v.Concealed().Resource != w.Concealed().Resource
+}
+
+// concealedPrefix marks a Resource that is a hash.
+const concealedPrefix = "#"
+
+// Concealed returns a validator that compares like v, but does not reveal the target of redirects, whose path may be
+// a secret. It is pinned to no revision.
+func (v Validator) Concealed() Validator {
+	v.Revision = ""
+	isURL := v.Resource != "" && v.Resource != NotRedirected && !strings.HasPrefix(v.Resource, concealedPrefix)
+	if isURL {
+		v.Resource = fmt.Sprintf("%s%x", concealedPrefix, sha256.Sum256([]byte(v.Resource)))
+	}
+	return v
 }
 
 // Change compares the validators of two responses. It returns "" for the same version,

@@ -186,7 +186,6 @@ const (
 	NotFolder    Code = "list.not_folder"
 
 	NameCollision Code = "name.collision"
-	PartialLeft   Code = "dest.partial_left"
 	DestMissing   Code = "dest.missing"
 	DestChanged   Code = "dest.changed"
 	DestUnmounted Code = "dest.unmounted"

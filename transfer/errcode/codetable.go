@@ -179,7 +179,6 @@ var codeTable = [...]Info{
 	{NotFolder, Refused, "BAD_REQUEST", exitUsage, 400, "Specify a folder, or omit the trailing slash."},
 	{DestMissing, Permanent, "CONFLICT", exitFailed, 409, "Run the sync to copy the file again."},
 	{DestChanged, Permanent, "CONFLICT", exitFailed, 409, "Run the command again to replace the file. After 'sync verify', run 'godwit sync --compare checksum'."},
-	{PartialLeft, Permanent, "UNKNOWN", exitFailed, 409, "Warning only. Delete the partial file. To resume downloads, keep the data folder."},
 	{DestUnmounted, Permanent, "CONFLICT", exitFailed, 409, "Mount the destination disk and try again."},
 	{SourceUnmounted, Permanent, "NOT_FOUND", exitNotFound, 404, "Mount the source disk and try again."},
 	{NameCollision, Permanent, "CONFLICT", exitConflict, 409, "Rename or exclude one of the conflicting source paths."},

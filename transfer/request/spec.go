@@ -127,6 +127,9 @@ type Spec struct {
 	// that a file of unknown origin is current.
 	Recheck bool `record:"recheck"`
 	IfNewer bool `record:"if_newer"`
+	// Updates is set if the request is to make the destination current. The download may then keep or replace a file
+	// that the same request wrote with another data folder while it waited.
+	Updates bool `record:"updates"`
 	// OfMove is true if the transfer is part of a sync that deletes the source afterwards.
 	OfMove bool `record:"of_move"`
 	// ParentDelayed is true if the transfer is part of a sync that was delayed, for example by an outage.

@@ -19,10 +19,10 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// TestSystemCallsOfSmallDownload bounds the calls that name a downloaded file or its partial file. Those for
-// sockets, the folder and the state depend on timing.
+// TestSystemCallsOfSmallDownload bounds the calls that name a downloaded file, its partial file or its claim.
+// Those for sockets, the folder and the state depend on timing.
 func TestSystemCallsOfSmallDownload(t *testing.T) {
-	const files, most = 20, 10
+	const files, most = 20, 11
 	strace := speedtest.Program(t, "strace")
 	t.Parallel()
 	folder := speedtest.MemoryDir(t)

@@ -286,6 +286,7 @@ func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	if err := p.removeUpload(up.ID); err != nil {
 		return o.fail(op, up.Name, err)
 	}
+	p.dropClaim(up.ID, false)
 	if err := o.syncs.Sync(filepath.Dir(up.Name)); err != nil {
 		return o.fail(op, up.Name, err)
 	}

@@ -279,7 +279,7 @@ func (c *publisher) replace() error {
 	return nil
 }
 
-// finish removes the journal and then syncs the folder. If it synced first, a power loss could bring back a journal
+// finish removes the journal and the claim, and then syncs the folder. If it synced first, a power loss could bring back a journal
 // that would never be cleaned up. If the file system persists the removal but loses the earlier rename, the parts are
 // simply written again.
 func (c *publisher) finish() (backend.Info, error) {
@@ -287,6 +287,7 @@ func (c *publisher) finish() (backend.Info, error) {
 	if !c.noJournal {
 		err = c.remove(journalName(c.up.ID))
 	}
+	c.dropClaim(c.up.ID, true)
 	if err := c.syncFolder(); err != nil {
 		return backend.Info{}, err
 	}
@@ -333,6 +334,9 @@ func (f *partialFile) rename() {
 	}
 	if f.err == nil {
 		f.err = f.publish(f.ctx)
+	}
+	if f.err == nil {
+		f.dropClaim(f.up.ID, true)
 	}
 }
 

@@ -85,14 +85,6 @@ func hasHoles(info fs.FileInfo) bool {
 	return ok && stat.Blocks*512+holeSize <= info.Size()
 }
 
-// sizeWithReserve returns a file's size, including space preallocated past its end.
-func sizeWithReserve(info fs.FileInfo) int64 {
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		return max(stat.Blocks*512, info.Size())
-	}
-	return info.Size()
-}
-
 // startWriteback asks the system to begin writing a range, so that less is left to write when the
 // object is synced. Errors are ignored, because nothing depends on it.
 func startWriteback(f *os.File, offset, size int64) {

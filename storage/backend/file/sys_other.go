@@ -31,8 +31,6 @@ func isReserved(*os.File, int64) bool { return false }
 
 func hasHoles(fs.FileInfo) bool { return false }
 
-func sizeWithReserve(info fs.FileInfo) int64 { return info.Size() }
-
 // renameNew is unsupported, because without a special system call a rename may replace a file.
 func renameNew(*folder, string, string) error { return errors.ErrUnsupported }
 

@@ -53,3 +53,11 @@ func probeUmask() fs.FileMode {
 	syscall.Umask(mask)
 	return fs.FileMode(mask) & fs.ModePerm
 }
+
+// isPrivate reports whether a file is a regular file of this user that has no other name, and that not everyone may
+// write. Its group may, because Kubernetes and "chmod -R g+w" grant that for all files of a shared folder.
+func isPrivate(info fs.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	isOwn := ok && int(stat.Uid) == os.Geteuid() && stat.Nlink <= 1
+	return isOwn && info.Mode().IsRegular() && info.Mode().Perm()&0o002 == 0
+}

@@ -79,6 +79,7 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 		return nil, e
 	}
 	first.observe = observe
+	first.ifRange = req.WholeIfChanged && req.Validator.IfRange() != ""
 	first.cookies = c.Cookies.ForChain()
 	if r := c.openShortcut(ctx, req, first); r != nil {
 		return c.decode(ctx, req, first, r)

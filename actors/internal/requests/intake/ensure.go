@@ -229,6 +229,7 @@ func (c *ensuring) specFor(d current.Decision) *request.Spec {
 	// A download that has no name yet looks for its earlier file once it has one; see [Intake.replaceOwnFile].
 	spec.Recheck = d.Recheck || (spec.NameLater && c.request.IfExists == current.Update && !c.request.Named)
 	spec.IfNewer = d.Recheck && c.request.IfNewer
+	spec.Updates = c.request.IfExists == current.Update && !c.request.Named && spec.Destination.Scheme().IsLocal()
 	switch {
 	case d.Replace:
 		spec.IfExists = request.IfExistsFail

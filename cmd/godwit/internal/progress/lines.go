@@ -45,6 +45,7 @@ type line struct {
 	meter  meter
 	status pb.Transfer_Status
 	error  string
+	waits  bool
 	at     time.Time
 }
 
@@ -92,7 +93,8 @@ func (l *Lines) showOne(t *pb.Transfer) {
 		l.seen[t.GetId()] = s
 	}
 	s.meter.follow(now, t)
-	changed := s.status != t.GetStatus() || s.error != t.GetError().GetCode()
+	waits := t.GetWaitReason() != ""
+	changed := s.status != t.GetStatus() || s.error != t.GetError().GetCode() || (waits && !s.waits)
 	due := t.GetStatus() == pb.Transfer_RUNNING && now.Sub(s.at) >= l.interval
 	if (!changed && !due) || l.isRoutine(t, now) {
 		return
@@ -100,10 +102,11 @@ func (l *Lines) showOne(t *pb.Transfer) {
 	s.at = now
 	s.status = t.GetStatus()
 	s.error = t.GetError().GetCode()
+	s.waits = waits
 	if l.single && client.Terminal(t.GetStatus()) {
 		return // the command prints the result itself
 	}
-	if t.GetStatus() != pb.Transfer_RUNNING || t.GetWaitReason() != "" {
+	if t.GetStatus() != pb.Transfer_RUNNING || waits {
 		fmt.Fprintf(l.w, "%s: %s\n", Name(t), describe(t, now))
 		return
 	}

@@ -163,8 +163,6 @@ func (r *Runner) alreadyDone(found *pb.EnsureTransferResponse, want *pb.Transfer
 	if r.Detached() || r.NoStart {
 		return r.printID(printed)
 	}
-	// The partial file may have been deleted since the download completed.
-	t.Warnings = slices.DeleteFunc(t.Warnings, func(w *pb.Error) bool { return w.GetCode() == string(errcode.PartialLeft) })
 	r.printWarnings(progress.Name(t), t)
 	return r.App.Print(printed, func(w io.Writer) {
 		if !r.Quiet.Quiet {
