@@ -11,6 +11,7 @@ import (
 	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/local"
+	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/copying/children"
 	"godwit/actors/internal/copying/fetch"
@@ -74,10 +75,18 @@ func newSystem(cfg Config) *System {
 	stores := cfg.stores()
 	rules := access.Namespaces(cfg.rules)
 
+	var registry message.Asker = s.actors.Registry
+	var refresh func(context.Context)
+	s.fresh = &freshRegistry{registry: registry, siblings: cfg.Siblings, turn: make(chan struct{}, 1)}
+	if cfg.Siblings != nil {
+		registry, refresh = s.fresh, s.fresh.refresh
+	}
 	s.router = router.New(router.Config{
 		Node:         cfg.Node,
-		Registry:     s.actors.Registry,
+		Registry:     registry,
 		Peers:        cfg.Peers,
+		Siblings:     cfg.Siblings,
+		Changed:      s.fresh.postpone,
 		Owners:       s.owners,
 		Nodes:        s.leases,
 		Records:      s.records,
@@ -87,7 +96,8 @@ func newSystem(cfg Config) *System {
 	})
 	s.lists = lists.New(lists.Config{
 		Node:             cfg.Node,
-		Registry:         s.actors.Registry,
+		Registry:         registry,
+		Live:             s.router.Live,
 		Cluster:          s.router,
 		Records:          s.records,
 		StoreOverNetwork: cfg.StoreOverNetwork,
@@ -127,6 +137,7 @@ func newSystem(cfg Config) *System {
 		Records:    s.records,
 		ResultKeys: cfg.ResultKeys,
 		OnDemand:   cfg.OnDemand,
+		Siblings:   cfg.Siblings,
 		Node:       cfg.Node,
 	}
 	s.syncs = &syncactor.Requests{
@@ -146,6 +157,7 @@ func newSystem(cfg Config) *System {
 	s.hub = watch.New(watch.Config{
 		Node:         cfg.Node,
 		Alone:        cfg.Peers == nil,
+		Refresh:      refresh,
 		Cluster:      s.router,
 		Lister:       s.lists,
 		Stores:       stores,
@@ -260,7 +272,7 @@ func (s *System) admissionConfig() admission.Config {
 		Node:            s.cfg.Node,
 		Slots:           s.cfg.Slots,
 		Elastic:         s.cfg.elastic(),
-		SlotsOf:         s.cfg.SlotsOf,
+		MaxFiles:        s.cfg.MaxFiles,
 		AbandonsHosts:   s.cfg.OnDemand,
 		HostRules:       s.cfg.HostRules,
 		Limiters:        s.cfg.Gates,
@@ -302,6 +314,11 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 	cfg := &s.cfg
 	alone := cfg.Peers == nil
 	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.leases, Serves: s.router.Serves}
+	var watched func(id string) bool
+	if cfg.Siblings != nil {
+		claims.Runs = cfg.Siblings.Runs
+		watched = s.hub.Watched
+	}
 	values := panics.WithLogger(ownership.WithIncarnation(context.Background(), self.Incarnation), cfg.Logger)
 	newScope := func() *owner.Scope {
 		next := owner.NewScope(values)
@@ -312,6 +329,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 		Self:        self,
 		Alone:       alone,
 		Records:     s.records,
+		HasSiblings: cfg.Siblings != nil,
 		MayRollBack: cfg.StoreOverNetwork,
 		Retention:   cfg.retention(),
 		Logger:      cfg.Logger,
@@ -419,6 +437,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Transfers: transfers,
 			Node:      warmNode{s},
 		},
+		Watched:      watched,
 		OnUnreadable: cfg.OnUnreadable,
 		Registry:     registry,
 		Pool:         s.pool,

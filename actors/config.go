@@ -65,9 +65,10 @@ type Config struct {
 	// Scopes provides separate access rules and backends for each namespace, overriding Access and
 	// Backends. It is nil if all namespaces share Access and Backends.
 	Scopes Scopes
-	// Callers provides separate backends for each command-line invocation that shares this node,
-	// overriding Backends. It is nil if the node is a service.
-	Callers ends.Callers
+	// Siblings reaches the other processes on the data folder. It is nil if the node is a service.
+	Siblings Siblings
+	// Identity tells which jobs the credentials of this process are meant for. It is nil if the node is a service.
+	Identity ends.Identity
 	// lease is set by Start.
 	lease backend.Lease
 	// memory divides the buffer pool among the jobs that copy small files.
@@ -85,8 +86,8 @@ type Config struct {
 	Tracer trace.Tracer
 	// Slots is the maximum number of concurrent transfers. The default is 32.
 	Slots int
-	// SlotsOf, if not nil, returns the CLI command that is running a job, and that command's concurrency limit.
-	SlotsOf func(id, group string) (command string, slots int)
+	// MaxFiles is a command's limit on the files that it copies at a time, or 0.
+	MaxFiles int
 	// FixedSlots makes Slots a strict limit. By default, small files may be copied in addition to that many transfers.
 	// FixedSlots is implied if Slots is less than 32.
 	FixedSlots bool
@@ -163,7 +164,7 @@ type Config struct {
 	// Brief is set for a node that runs for only a few minutes. Such a node immediately deletes records that are
 	// already expired at startup. Long-running nodes keep those records for a few hours in case the clock is wrong.
 	Brief bool
-	// OnDemand is set for a node that runs only while CLI commands are using it. Such a node keeps transfers from an
+	// OnDemand is set for the node of a command or background worker. Such a node keeps transfers from an
 	// earlier process paused until a command resumes them. Regular nodes do this only for jobs left behind by an
 	// OnDemand node.
 	OnDemand bool
@@ -295,7 +296,7 @@ func (c *Config) role() recordpb.Owner_Role {
 
 // stores returns the source and destination stores for transfers.
 func (c *Config) stores() ends.Stores {
-	stores := ends.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Lease: c.lease}
+	stores := ends.Stores{Backends: c.Backends, Identity: c.Identity, Spool: c.SpoolURL, Lease: c.lease}
 	if c.Scopes != nil {
 		stores.Scoped = c.Scopes.Backends
 	}

@@ -49,6 +49,7 @@ type System struct {
 	// flushed is set once flushSummaries is called.
 	flushed atomic.Bool
 
+	fresh      *freshRegistry
 	router     *router.Router
 	intake     *intake.Intake
 	spool      *spool.Spool
@@ -111,6 +112,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 		s.shutdown()
 		return nil, err
 	}
+	s.fresh.loaded.Store(true)
 	return s, nil
 }
 
@@ -186,6 +188,7 @@ func (s *System) Stop(ctx context.Context) error {
 	}
 	s.flushSummaries(ctx)
 	s.router.StopRetrying()
+	s.fresh.loaded.Store(false)
 	_, err := s.actors.Registry.Ask(ctx, &message.StopAll{})
 	if err == nil {
 		s.links.Release(ctx)

@@ -157,3 +157,6 @@ func NormalizeTraceparent(header string) string { return tracing.Normalize(heade
 
 // Uses reports whether any URL that the transfer reads from or writes to has a scheme that satisfies the predicate has.
 func Uses(spec *request.Spec, has func(place.Scheme) bool) bool { return ends.Uses(spec, has) }
+
+// Siblings reaches the other processes on a data folder.
+type Siblings = router.Siblings

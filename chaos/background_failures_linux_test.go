@@ -360,7 +360,11 @@ func TestBackgroundBesideTheLastRelease_Long(t *testing.T) {
 	l.check(err)
 	host := l.start("exec " + old + " get $URL/old")
 	l.awaitHeld("old")
-	l.says(l.exits(5, "godwit get --detach $URL/new"), "node.outdated")
+	l.says(l.exits(5, "godwit get $URL/old"), "node.outdated")
+	l.run("godwit get $URL/free")
+	if n := l.file("old").holding.Load(); n != 1 {
+		t.Errorf("the job of the last release runs %d times, want once", n)
+	}
 	l.says(l.run("godwit status"), "Running")
 	host.Kill()
 	wait(t, host)
@@ -395,7 +399,7 @@ func TestUpgradeAfterACrash_Long(t *testing.T) {
 	l.reads("ended", "COMPLETED\n")
 }
 
-func TestHostThatIsOutOfReach(t *testing.T) {
+func TestSuspendedCommandBlocksOnlyItsOwnJob(t *testing.T) {
 	l := newLaptop(t)
 	// With so long a path, the socket is in the temporary folder.
 	l.env = append(l.env, "GODWIT_DATA_DIR="+l.path(strings.Repeat("long/", 25)))
@@ -404,15 +408,17 @@ func TestHostThatIsOutOfReach(t *testing.T) {
 	l.says(l.run("TMPDIR="+speedtest.MemoryDir(t)+" godwit status"), "Running")
 
 	l.check(host.Signal(syscall.SIGSTOP))
-	waitsFor := func(holder string) {
-		p := l.start("exec godwit status")
-		l.check(p.AwaitStderr(afterBuild(t, waitTimeout), holder))
-		p.Kill()
+	l.says(l.run("godwit status"), "Running")
+	l.run("godwit get $URL/free; godwit get --detach $URL/free2")
+	same := l.start("exec godwit get $URL/a")
+	l.check(same.AwaitStderr(afterBuild(t, waitTimeout), "kill -CONT"))
+	l.check(host.Signal(syscall.SIGCONT))
+	l.release()
+	if first, second := wait(t, host), wait(t, same); first.code != 0 || second.code != 0 {
+		t.Errorf("the commands have exited with %d and %d: %s%s", first.code, second.code, first.stderr, second.stderr)
 	}
-	waitsFor("kill -CONT")
-	// The lock of an NFS server is held in the same way by a process on another machine.
-	l.run(`echo '{"Machine":"elsewhere","PID":7,"Socket":"/nowhere"}' >$GODWIT_DATA_DIR/node.lock`)
-	waitsFor("process 7 on machine elsewhere")
+	l.awaitQuiet()
+	l.has("a", "free", "free2")
 }
 
 func TestResumeStaysBesideAnotherCommand(t *testing.T) {

@@ -3,7 +3,6 @@
 package chaos
 
 import (
-	"strings"
 	"testing"
 
 	"godwit/internal/speedtest"
@@ -44,10 +43,6 @@ func TestLowPriorityOfAnotherCommand(t *testing.T) {
 		t.Skip("the test has a low priority itself")
 	}
 	l.run("nice godwit get --detach --then true $URL/held")
-	l.says(l.run("godwit get $URL/free"), "low CPU priority", "--data-dir")
-	if output := l.run("nice godwit get $URL/free2; godwit status"); strings.Contains(output, "priority") {
-		t.Errorf("commands that lose nothing are warned:\n%s", output)
-	}
 	l.run("godwit get --detach --then 'nice >priority' $URL/free3")
 	l.release()
 	l.awaitQuiet()

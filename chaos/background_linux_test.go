@@ -79,14 +79,13 @@ func TestSubmissionWhileTheKeeperExits(t *testing.T) {
 
 func TestKeeperRepeatsNoRequest(t *testing.T) {
 	l := newLaptop(t)
-	// The first link works once. The second download is that of a guest, which outlasts the background work.
+	// The first link works once. The second download is that of a command that outlasts the background work.
 	l.run("godwit get --detach --id once $URL/stream-once ./stream-once")
 	l.awaitHeld("stream-once")
 	guest := l.start("exec godwit get $URL/stream-guest ./stream-guest")
 	l.awaitHeld("stream-guest")
 	l.run("godwit transfer cancel once")
-	l.run("godwit get $URL/free --start-at +3s") // by now a background worker without guests would have exited
-	l.wantKeepers(1)
+	l.awaitQuiet()
 	l.release()
 	if r := wait(t, guest); r.code != 0 {
 		t.Errorf("the guest has exited with %d: %s", r.code, r.stderr)

@@ -241,7 +241,6 @@ func TestSyncThatAnotherCommandRevivesHasWaited(t *testing.T) {
 	l.reads("ended", "INCOMPLETE\n")
 }
 
-// The first command runs the node, and takes it along when it ends.
 func TestSyncThatOutlivesAnotherCommandHasNotWaited(t *testing.T) {
 	l := newLaptop(t)
 	l.writeText("mirror/stale", "old")

@@ -215,8 +215,8 @@ func TestKillGetToPipe_Long(t *testing.T) {
 				_ = p.Signal(os.Interrupt)
 			}
 			code := g.finish(p, out, at)
-			if victim == "node" && behavior.Ranges == webtest.RangesOn && code != 0 {
-				t.Errorf("got exit code %d, want the command to take over the node", code)
+			if victim == "node" && code != 0 {
+				t.Errorf("got exit code %d, want 0 although another command was killed", code)
 			}
 			if victim == "reader" || victim == "interrupt" {
 				g.leftNothing()
@@ -226,7 +226,7 @@ func TestKillGetToPipe_Long(t *testing.T) {
 	}
 }
 
-// startHost starts another command, which runs the node of the data folder until it is killed.
+// startHost starts another command on the data folder, which runs until it is killed.
 func (g *pipedGet) startHost() *nodes.Process {
 	g.t.Helper()
 	requested := make(chan struct{})

@@ -116,15 +116,6 @@ func (w *streamWorld) feed(p fedPut, content []byte) {
 	}
 }
 
-// awaitActiveTransfers waits until the queued and running transfers finish, with any result.
-func (w *streamWorld) awaitActiveTransfers() {
-	w.Helper()
-	ids := w.shell(0, `"$0" transfer ls --status queued,running | awk 'NR > 1 { print $1 }'`).stdout
-	for id := range strings.FieldsSeq(ids) {
-		wait(w, start(w, w.env, "transfer", "watch", id, "--quiet"))
-	}
-}
-
 func (w *streamWorld) wantObject(want []byte) {
 	w.Helper()
 	if got := w.s3.Objects()["bucket/dump"]; !bytes.Equal(got, want) {
@@ -284,7 +275,7 @@ func TestStreamedPut(t *testing.T) {
 		},
 		"download in the same data folder": func(w *streamWorld) {
 			origin := webtest.New(w, webtest.Options{Size: 10 * mib, Seed: 1})
-			// The upload starts when the download runs the node, and is streamed because of the dump in front.
+			// The upload starts beside the download, and is streamed because of the dump in front.
 			w.shell(0, `"$0" get -q `+origin.URL("/f")+` -O - | { read -rN1; cat "$1" - | "$0" put - s3://bucket/dump; }`)
 			if got := len(w.s3.Objects()["bucket/dump"]); got < dumpSize+10*mib-mib {
 				w.Errorf("the object has only %d bytes", got)
@@ -294,16 +285,15 @@ func TestStreamedPut(t *testing.T) {
 			w.shell(0, `"$0" put - s3://bucket/dump --part-size 300M <"$1"`)
 			w.wantObject(w.dump)
 		},
-		"node's command finishes first": func(w *streamWorld) {
+		"another command finishes first": func(w *streamWorld) {
 			host := w.startPut("s3://bucket/other")
 			p := w.startPut(dumpURL)
 			w.feed(p, w.dump[:pastSpool])
 			host.input.Close()
-			w.check(host.AwaitStderr(w.Context(), "Waiting for the streamed upload"))
+			w.exits(host.Process, 0)
 			w.feed(p, w.dump[pastSpool:])
 			p.input.Close()
 			w.exits(p.Process, 0)
-			w.exits(host.Process, 0)
 			w.wantObject(w.dump)
 		},
 	} {
@@ -316,7 +306,7 @@ func TestStreamedPut(t *testing.T) {
 	}
 }
 
-// TestKillStreamedPut_Long sends a signal to the command, its producer or the command that runs the node, either after
+// TestKillStreamedPut_Long sends a signal to the command, its producer or another command, either after
 // a part of the input or at a request to the bucket. The object must be the old one or the whole dump.
 func TestKillStreamedPut_Long(t *testing.T) {
 	speedtest.Long(t)
@@ -379,14 +369,13 @@ func TestKillStreamedPut_Long(t *testing.T) {
 				t.Fatalf("the command exited with %d before the kill: %s", got.code, got.stderr)
 			case !whole && (got.code == 0 || !bytes.Equal(object, old)):
 				t.Fatalf("exit code %d with an object of %d bytes: %s", got.code, len(object), got.stderr)
+			case victim == "host" && got.code != 0:
+				t.Fatalf("exit code %d after another command was killed: %s", got.code, got.stderr)
 			case victim == "producer" && (whole || got.code != 1):
 				t.Fatalf("exit code %d, want 1 and no upload: %s", got.code, got.stderr)
 			}
 			// The next night's backup is not blocked.
 			w.s3.SetFaults(nil)
-			if victim == "guest" {
-				w.awaitActiveTransfers() // the host's node uploads the input it received before it notices the kill
-			}
 			next := w.startPut(dumpURL, flags...)
 			io.WriteString(next.input, "next")
 			next.input.Close()

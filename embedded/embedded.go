@@ -114,8 +114,6 @@ func (e *Engine) Close() error {
 	if e.backgroundWorker != nil {
 		return e.backgroundWorker.Close()
 	}
-	// Close idle connections first, or the node would wait for them during shutdown.
-	e.node.HTTPClient().CloseIdleConnections()
 	return e.node.Close(context.Background()) // the node has its own shutdown timeout
 }
 

@@ -83,9 +83,9 @@ func startHost(t *testing.T, folder string, env ...string) host {
 	if line, err := h.output.ReadString('\n'); line != "open\n" {
 		t.Fatalf("the host has printed %q, %v", line, err)
 	}
-	command := must(node.Attach(t.Context(), node.EmbedConfig{DataDir: folder + "/state"}))
-	t.Cleanup(func() { command.Close(context.WithoutCancel(t.Context())) })
-	h.client = must(client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: command.HTTPClient()}))
+	toHost := node.SocketTransport(func(ctx context.Context) (net.Conn, error) { return node.DialWorker(ctx, folder+"/state", "") })
+	t.Cleanup(toHost.CloseIdleConnections)
+	h.client = must(client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: &http.Client{Transport: toHost}}))
 	return h
 }
 

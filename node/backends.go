@@ -8,7 +8,6 @@ import (
 	"godwit/internal/network"
 	"godwit/node/api/auth"
 	"godwit/node/config"
-	"godwit/node/internal/attach"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/azure"
@@ -23,9 +22,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
-
-// SSH holds a user's SSH configuration or a service's SFTP settings.
-type SSH = attach.SSH
 
 // providers are the object stores other than S3.
 var providers = []account.Provider{azure.Provider, gcs.Provider}
@@ -73,10 +69,10 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 	return r
 }
 
-// backendsOf implements [api.Places] using the settings of the namespace or of the calling command.
+// backendsOf implements [api.Places] using the settings of the namespace or of this process.
 func (n *Node) backendsOf(ctx context.Context) *backend.Resolver {
-	if n.callers != nil {
-		return n.callers.OfRequest(ctx)
+	if n.role.foreground {
+		return n.backends
 	}
 	return n.scopes.in(ctx).backends
 }

@@ -44,7 +44,7 @@ func TestRepeatedDeathsOfCommands(t *testing.T) {
 			dest := filepath.Join(t.TempDir(), "f")
 			for life := range tc.deaths {
 				host := nodetest.StartHost(t, dir)
-				client := nodetest.Attached(mustAttach(t, dir))
+				client := nodetest.Attached(host)
 				victims <- host.Process
 				// The process may end before it responds.
 				if life == 0 {
@@ -54,7 +54,7 @@ func TestRepeatedDeathsOfCommands(t *testing.T) {
 				} else {
 					_, _ = client.ResumeTransfer(t.Context(), &pb.ResumeTransferRequest{Id: "t1"})
 				}
-				_ = host.Wait()
+				<-host.Closed()
 			}
 			if got := nodetest.FollowToEnd(t, mustAttach(t, dir)); got.GetError().GetCode() != want {
 				t.Fatalf("ended as %v, want the error %q", got, want)

@@ -11,48 +11,22 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
-	"godwit/actors/record"
-	"godwit/internal/panics"
-	"godwit/internal/retry"
-	"godwit/node/api"
 	"godwit/node/config"
-	"godwit/node/internal/attach"
-)
-
-// lockFile and socketFile are the names of the lock file and Unix socket in an embedded node's data folder.
-const (
-	lockFile   = "node.lock"
-	socketFile = "node.sock"
 )
 
 // BackgroundFolder is the subfolder of a data folder that package background uses. It holds shell commands, so
 // transfers must not write there.
 const BackgroundFolder = "background"
 
-// While another process's node is starting or stopping, Attach retries with a backoff from firstAttachPause to
-// lastAttachPause. After silentAttach it tells the user what it is waiting for.
-const (
-	firstAttachPause = 2 * time.Millisecond
-	lastAttachPause  = 50 * time.Millisecond
-	silentAttach     = 3 * time.Second
-)
-
-// EmbeddedName is the node name used by all processes that share a data folder, so that each one resumes its
-// predecessor's jobs.
-const EmbeddedName = record.LocalNode
-
-// EmbedConfig specifies the data dir to share, and the settings to use if this process runs its
-// node. Login, Netrc, SSH and this process's environment apply to the transfers of this attachment,
-// even if another process runs the node.
+// EmbedConfig specifies the data folder and the settings of a node that runs in this process.
 type EmbedConfig struct {
 	// DataDir is the folder that holds the node's state, secrets key, lock file and socket. It is required.
 	DataDir string
 	// Version is the version string shown to users. Logger is optional.
 	Version string
 	Logger  *slog.Logger
-	// Slots and MemoryBudget are as in [config.Config], but Slots limits only this attachment's transfers.
+	// Slots and MemoryBudget are as in [config.Config].
 	Slots        int
 	MemoryBudget config.ByteSize
 	// Login, if not nil, returns the user's credentials for a host reached through a mirror or redirect.
@@ -63,23 +37,18 @@ type EmbedConfig struct {
 	Cookies Cookies
 	// SSH is the user's ssh setup.
 	SSH SSH
-	// Group is the Unix group for the files that transfers create. If it is 0, this process's primary group is used;
-	// see [attach.View.WithGroup].
+	// Group is the Unix group for the files that transfers create. If it is 0, or this process may not use it, the
+	// primary group is used.
 	Group int
-	// Library is set for a program other than godwit. Such a program always runs the node itself, and fails with
-	// [ErrInUse] if it cannot. Its node resumes unfinished jobs and runs schedules like a service, but leaves crash
+	// Library is set for a program other than godwit. Such a program fails with [ErrInUse]
+	// if another process is using the data folder. Its node resumes unfinished jobs and runs schedules like a service, but leaves crash
 	// reports and service manager notifications to the program.
 	Library bool
-	// Keeper is this process's name if it is a background worker. HandsOverTo names the background worker that takes
-	// over this process's jobs, which then run with the worker's settings.
-	Keeper, HandsOverTo string
-	// LeaveToBackgroundWorker, if not nil, is called before each attempt to attach. While it returns true, this process
-	// waits for the background worker to run the node instead of running it itself. Otherwise background jobs would be
-	// stopped and restarted when this process exits.
-	LeaveToBackgroundWorker func(context.Context) (bool, error)
+	// Worker is this process's key if it is a background worker; see [DialWorker].
+	Worker string
 	// BackgroundTransfers, if not nil, returns the IDs of the transfers that background jobs wait for.
 	BackgroundTransfers func() map[string]bool
-	// Waiting, if not nil, is called once with a message for the user if the node does not respond.
+	// Waiting, if not nil, is called once with a message for the user if a request waits for another process.
 	Waiting func(why string)
 }
 
@@ -89,29 +58,20 @@ var ErrInUse = errors.New("data folder is in use")
 // AttachedURL is the base URL for API requests made with the HTTP client of an [Attachment].
 const AttachedURL = "http://localhost"
 
-// Attachment is a connection to the node of a data dir, which runs in this process or in another.
+// Attachment is a node that runs in this process on a data folder.
 type Attachment struct {
-	client *http.Client
-	closed chan struct{}
-	// stop stops the node or, if another process runs the node, only detaches from it.
-	stop context.CancelFunc
-	// callers tracks the attached commands. It is nil if the node runs in another process.
-	callers *attach.Registry
-	// err is the exit error of the node in this process. It is set before closed is closed.
+	name, socket string
+	engine       *engine
+	client       *http.Client
+	closed       chan struct{}
+	stop         context.CancelFunc
+	// err is the exit error of the node. It is set before closed is closed.
 	err error
 }
 
-// Attach connects to the single node that all processes on a data folder share. The first process runs the node, and
-// the others use it through a socket. When the hosting process exits, the Closed channel is closed, and the next
-// process to call Attach runs the node.
-//
-// Attach waits for a node that is starting or stopping, until ctx is done.
+// Attach starts a node in this process. It shows the jobs of all processes on the data folder, but runs only those that
+// it is asked to. The context applies only to the start.
 func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
-	settings, secrets := cfg.ownSettings()
-	return attachWith(ctx, cfg, settings, secrets)
-}
-
-func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
 	full, err := config.Config{
 		Name:         EmbeddedName,
 		DataDir:      cfg.DataDir,
@@ -126,113 +86,46 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 	if cfg.MemoryBudget == 0 { // an explicit budget overrides the memory limit check
 		full.Memory = config.OwnMemory()
 	}
-	if err := os.MkdirAll(full.DataDir, 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(full.DataDir, seatsFolder), 0o700); err != nil {
 		return nil, &config.Error{
 			Key:     "data-dir",
 			Message: "cannot create folder; choose another with --data-dir",
 			Err:     err,
 		}
 	}
-	socket, err := socketPath(full.DataDir)
-	if err != nil {
+	if !cfg.Library {
+		full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit becomes actors.Config.MaxFiles
+	}
+	own, err := takeSeat(full.DataDir, &cfg)
+	if _, isConfig := errors.AsType[*config.Error](err); isConfig || errors.Is(err, ErrInUse) {
 		return nil, err
-	}
-	if cfg.Library {
-		lock, err := lockAll(full.DataDir)
-		if err != nil {
-			return nil, err
-		}
-		return host(ctx, full, role{foreground: true, library: true, lock: lock}, settings, secrets, socket)
-	}
-	silence := time.AfterFunc(silentAttach, panics.Guard(ctx, func() {
-		if cfg.Waiting != nil {
-			cfg.Waiting(readHolder(full.DataDir).whyWaiting(full.DataDir))
-		}
-	}))
-	defer silence.Stop()
-	for pause := firstAttachPause; ; pause = min(pause*5/4, lastAttachPause) {
-		lock, err := cfg.lockToHost(ctx, full.DataDir)
-		if err != nil {
-			return nil, err
-		}
-		if lock != nil {
-			silence.Stop()
-			full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit applies only to this process's transfers
-			r := role{foreground: true, backgroundWorker: cfg.Keeper != "", backgroundTransfers: cfg.BackgroundTransfers, lock: lock}
-			return host(ctx, full, r, settings, secrets, socket)
-		}
-		a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets)
-		if err == nil || errors.Is(err, errors.New("node did not upgrade the connection")) {
-			return a, err
-		}
-		if err := retry.Sleep(ctx, pause); err != nil {
-			return nil, context.Cause(ctx)
-		}
-	}
-}
-
-// lockToHost acquires the data folder lock so that this process can run the node. It returns a nil lock if another
-// process is running the node or is about to.
-func (cfg *EmbedConfig) lockToHost(ctx context.Context, dataDir string) (io.Closer, error) {
-	if cfg.LeaveToBackgroundWorker != nil {
-		if leave, err := cfg.LeaveToBackgroundWorker(ctx); leave || err != nil {
-			return nil, err
-		}
-	}
-	lock, err := tryLock(filepath.Join(dataDir, lockFile))
-	if err != nil && !errors.Is(err, errLocked) {
+	} else if err != nil {
 		return nil, &config.Error{Key: "data-dir", Message: "cannot lock folder", Err: err}
 	}
-	return lock, nil
-}
-
-// joinHolder connects to the node run by the process that holds the data folder lock. It tries the default socket
-// first, and then the one named in the lock file.
-func joinHolder(ctx context.Context, dataDir, socket string, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
-	a, err := join(ctx, socket, settings, secrets)
-	if err == nil {
-		return a, nil
-	}
-	named, untrusted := readHolder(dataDir).trustedSocket()
-	if untrusted != nil || named == socket {
-		return nil, err
-	}
-	return join(ctx, named, settings, secrets)
-}
-
-// host runs the node in this process. It takes ownership of r.lock.
-func host(ctx context.Context, cfg config.Config, r role, settings attach.Settings, secrets attach.Secrets, socket string) (*Attachment, error) {
-	r.lock = announceHolder(cfg.DataDir, socket, r.lock)
-	listener, err := listenPrivate(socket)
+	full.Name = own.name
+	listener, err := listenPrivate(own.holder.Socket)
 	if err != nil {
-		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot create socket; choose a folder with a shorter path or on another file system", Err: err}, r.lock.Close())
+		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot create socket; choose a folder with a shorter path or on another file system", Err: err}, own.Close())
 	}
-	r.listener = listener
-	n, err := newNode(cfg, r)
+	n, err := newNode(full, role{foreground: true, library: cfg.Library, embed: cfg, seat: own, lock: own, listener: listener})
 	if err != nil {
-		return nil, errors.Join(err, listener.Close(), r.lock.Close())
+		return nil, errors.Join(err, listener.Close(), own.Close())
 	}
-	id, detach, err := n.callers.Attach(settings, secrets)
-	if err != nil {
-		return nil, errors.Join(err, listener.Close(), r.lock.Close())
-	}
-	if r.library {
-		n.callers.SetDefault(id)
-	}
-	if err := clearSpool(n.state.SpoolDir()); err != nil {
+	if err := clearSpool(n.state.SpoolDir(), full.DataDir); err != nil {
 		n.cfg.Logger.WarnContext(ctx, "failed to remove incomplete spool files", slog.Any("error", err))
 	}
+	return runEmbedded(ctx, n)
+}
+
+// runEmbedded runs a node until the result is closed, and returns once it is ready.
+func runEmbedded(ctx context.Context, n *Node) (*Attachment, error) {
 	// Ignore the cancellation of ctx, because the node must keep running after this call returns, until Close stops it.
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	a := &Attachment{closed: make(chan struct{}), stop: stop, callers: n.callers}
-	a.client = &http.Client{Transport: asCaller{&inProcess{
-		Transport: socketTransport(socket),
-		handler:   n.server.Handler,
-		ended:     a.closed,
-	}, id}}
+	a := &Attachment{engine: n.engine, name: n.cfg.Name, socket: n.role.seat.holder.Socket, closed: make(chan struct{}), stop: stop}
+	transport := SocketTransport(func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "unix", a.socket) })
+	a.client = &http.Client{Transport: &inProcess{Transport: transport, handler: n.server.Handler, ended: a.closed}}
 	go func() {
 		defer close(a.closed)
-		defer detach()
 		a.err = n.Run(runCtx)
 	}()
 	select {
@@ -248,11 +141,11 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 	}
 }
 
-// clearSpool removes partial spool files left by a killed process. That is safe because only the lock holder writes to
-// the spool.
-func clearSpool(folder string) error {
+// clearSpool removes partial spool files left by a killed process. They may be in use if other processes are alive,
+// which is checked after the listing.
+func clearSpool(folder, dataDir string) error {
 	entries, err := os.ReadDir(folder)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || (len(entries) > 0 && len(takenSeats(dataDir)) > 1) {
 		return nil
 	}
 	for _, entry := range entries {
@@ -264,91 +157,24 @@ func clearSpool(folder string) error {
 	return err
 }
 
-// join connects to another process's node, if it is ready.
-func join(ctx context.Context, socket string, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
-	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	defer context.AfterFunc(ctx, stop)() // ctx applies only until join returns
-	plain := socketTransport(socket)
-	a := &Attachment{client: &http.Client{Transport: plain}, closed: make(chan struct{}), stop: stop}
-	serve, err := a.introduce(runCtx, plain, settings, secrets)
-	if err == nil {
-		err = a.ready(ctx)
-	}
-	if err != nil {
-		stop()
-		plain.CloseIdleConnections()
-		return nil, err
-	}
-	go func() {
-		defer close(a.closed)
-		serve(runCtx)
-	}()
-	return a, nil
-}
-
-// introduce connects to the node and sends this process's settings. It returns a function that answers the node's
-// queries on that connection until ctx is done or the node stops.
-func (a *Attachment) introduce(ctx context.Context, plain transport, settings attach.Settings, secrets attach.Secrets) (func(context.Context), error) {
-	stream, err := a.call(ctx, api.AttachPath, http.Header{"Connection": {"Upgrade"}, "Upgrade": {attach.Protocol}})
-	if err != nil {
-		return nil, err
-	}
-	context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = stream.Close() }))
-	conn, upgraded := stream.(io.ReadWriter)
-	if !upgraded {
-		return nil, errors.New("node did not upgrade the connection")
-	}
-	id, serve, err := attach.Introduce(conn, settings, secrets)
-	a.client.Transport = asCaller{plain, id}
-	return serve, err
-}
-
-// ready returns an error unless the node is serving.
-func (a *Attachment) ready(ctx context.Context) error {
-	body, err := a.call(ctx, "/readyz", http.Header{})
-	if err != nil {
-		return err
-	}
-	return body.Close()
-}
-
-func (a *Attachment) call(ctx context.Context, path string, header http.Header) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, AttachedURL+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	req.Header = header
-	resp, err := a.client.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusSwitchingProtocols {
-		return nil, errors.Join(errStarting, resp.Body.Close())
-	}
-	return resp.Body, nil
-}
-
 // HTTPClient returns a client that sends requests for [AttachedURL] to the node.
 func (a *Attachment) HTTPClient() *http.Client { return a.client }
-
-// Hosting reports whether the node runs in this process, in which case its jobs stop when the process exits.
-func (a *Attachment) Hosting() bool { return a.callers != nil }
-
-// Guests returns how many other processes use the node in this process.
-func (a *Attachment) Guests() int {
-	if !a.Hosting() {
-		return 0
-	}
-	return a.callers.Guests()
-}
 
 // Closed returns a channel that is closed when the node stops, cleanly or not.
 func (a *Attachment) Closed() <-chan struct{} { return a.closed }
 
-// Close stops the node if it runs in this process. The node halts and records its transfers, and
-// other processes take over. Otherwise Close only detaches. It returns the node's error, or ctx's
-// error if the node did not stop in time.
+// AddPipe lets a transfer read the rest of an input whose start is spooled; see [actors.System.AddPipe].
+func (a *Attachment) AddPipe(start string, rest io.Reader, interrupt func()) (remove func(), err error) {
+	return a.engine.AddPipe(start, rest, interrupt)
+}
+
+// Name returns the name of the node.
+func (a *Attachment) Name() string { return a.name }
+
+// Close stops the node, which halts and records its transfers. It returns the node's error, or ctx's error if the node
+// did not stop in time.
 func (a *Attachment) Close(ctx context.Context) error {
+	a.client.CloseIdleConnections() // the node would wait for them
 	a.stop()
 	select {
 	case <-a.closed:
@@ -362,14 +188,12 @@ func (a *Attachment) Close(ctx context.Context) error {
 // socketConnections is how many idle connections to the node a process keeps.
 const socketConnections = 32
 
-// socketTransport sends requests through a socket. It uses HTTP/1.1, for which a stopping server
+// SocketTransport sends requests through the sockets that dial opens. It uses HTTP/1.1, for which a stopping server
 // closes idle connections immediately. With HTTP/2 the server waits a second for streams that might
 // be in flight, which would delay every command.
-func socketTransport(socket string) *http.Transport {
+func SocketTransport(dial func(context.Context) (net.Conn, error)) *http.Transport {
 	return &http.Transport{
-		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", socket)
-		},
+		DialContext:         func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
 		MaxIdleConnsPerHost: socketConnections,
 		DisableCompression:  true,
 	}

@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-func TestOneNodeForAllOnADataDir(t *testing.T) {
+func TestCommandsShareTheStateStore(t *testing.T) {
 	dir := t.TempDir()
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
@@ -34,7 +34,7 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 	if err != nil || got.GetStatus() != pb.Transfer_IDLE {
 		t.Fatalf("GetTransfer through the first process = %v, %v; want an IDLE transfer, nil", got, err)
 	}
-	for _, file := range []string{lockFile, socketFile, secret.KeyFile} {
+	for _, file := range []string{lockFile, socketFile, socketFile + siblingSuffix, secret.KeyFile, "nodes/1/" + lockFile, "nodes/1/" + socketFile} {
 		info, err := os.Stat(filepath.Join(dir, file))
 		if err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("Stat(%s) = %v, %v; want mode 0600, nil", file, info, err)
@@ -55,7 +55,7 @@ func TestTheNextTakesOver(t *testing.T) {
 	dest := filepath.Join(t.TempDir(), "f")
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
-	_, err := nodetest.Attached(second).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
+	_, err := nodetest.Attached(first).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
 	})
 	if err != nil {
@@ -67,38 +67,11 @@ func TestTheNextTakesOver(t *testing.T) {
 	if err := first.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	<-second.Closed()
 	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
-	if got := nodetest.FollowToEnd(t, mustAttach(t, dir)); got.GetStatus() != pb.Transfer_COMPLETED {
+	if got := nodetest.FollowToEnd(t, second); got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("after the first process has closed the transfer ended as %v, want COMPLETED", got)
 	}
 	nodetest.CheckContent(t, dest, origin)
-}
-
-// An entry for each completed transfer would take over 100 MiB at the end of a list of a million files.
-func TestCompletedTransferHasNoCommand(t *testing.T) {
-	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 100})
-	a := mustAttach(t, t.TempDir())
-	dest := filepath.Join(t.TempDir(), "f")
-	_, err := nodetest.Attached(a).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
-		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
-		Start:    new(false),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if command, _ := a.callers.SlotsOf("t1", ""); command == "" {
-		t.Fatal("the idle transfer has no command")
-	}
-	if _, err := nodetest.Attached(a).StartTransfer(t.Context(), &pb.StartTransferRequest{Id: "t1"}); err != nil {
-		t.Fatal(err)
-	}
-	if got := nodetest.FollowToEnd(t, a); got.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatalf("the transfer ended as %v, want COMPLETED", got)
-	}
-	if command, _ := a.callers.SlotsOf("t1", ""); command != "" {
-		t.Errorf("the completed transfer still has the command %s", command)
-	}
 }
 
 func TestManyAttachAtOnce(t *testing.T) {
@@ -112,9 +85,8 @@ func TestManyAttachAtOnce(t *testing.T) {
 				return
 			}
 			resp, err := a.HTTPClient().Get(AttachedURL + "/livez")
-			// The serving process may just have left, in which case Closed must report it.
 			if err != nil {
-				<-a.Closed()
+				t.Error(err)
 			} else {
 				_ = resp.Body.Close()
 			}
@@ -138,8 +110,11 @@ func TestSocketOfALongPath(t *testing.T) {
 	if err != nil || len(socket) > maxSocketPath {
 		t.Fatalf("socketPath of a long folder = %s, %v; want at most %d bytes, nil", socket, err, maxSocketPath)
 	}
-	t.Cleanup(func() { _ = os.Remove(filepath.Dir(socket)) })
-	_ = first
+	for _, a := range []*Attachment{first, second} {
+		if err := errors.Join(a.Close(t.Context()), os.Remove(filepath.Dir(a.socket))); err != nil {
+			t.Error(err)
+		}
+	}
 }
 
 func TestForeignSocketFolderIsRefused(t *testing.T) {
@@ -167,11 +142,6 @@ func TestForeignSocketFolderIsRefused(t *testing.T) {
 
 func TestAttachGivesUpWithItsContext(t *testing.T) {
 	dir := t.TempDir()
-	lock, err := tryLock(filepath.Join(dir, lockFile))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = lock.Close() }()
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(http.ErrAbortHandler)
 	if _, err := Attach(ctx, EmbedConfig{DataDir: dir}); !errors.Is(err, http.ErrAbortHandler) {

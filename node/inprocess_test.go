@@ -1,7 +1,9 @@
 package node
 
 import (
+	"context"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -17,7 +19,7 @@ func TestInProcess(t *testing.T) {
 		_, _ = io.WriteString(w, r.Host+r.RequestURI+string(body))
 	})
 	ended := make(chan struct{})
-	c := &http.Client{Transport: &inProcess{Transport: socketTransport(t.TempDir() + "/none"), handler: handler, ended: ended}}
+	c := &http.Client{Transport: &inProcess{Transport: SocketTransport(func(context.Context) (net.Conn, error) { return nil, net.ErrClosed }), handler: handler, ended: ended}}
 	call := func(contentType string) (*http.Response, error) {
 		return c.Post("http://localhost/a?b", contentType, strings.NewReader("!"))
 	}

@@ -55,8 +55,11 @@ func isLocked(path string) bool {
 	return err == nil && !free
 }
 
-// lockAll prevents both commands and `serve` from running a node on a data folder, or fails with [ErrInUse].
+// lockAll takes the first seat and keeps `serve` away from a data folder. It fails with [ErrInUse] if any node is alive.
 func lockAll(dir string) (io.Closer, error) {
+	if len(takenSeats(dir)) > 0 {
+		return nil, ErrInUse
+	}
 	var held locks
 	for _, name := range []string{serveLock, lockFile} {
 		lock, err := tryLock(filepath.Join(dir, name))

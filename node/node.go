@@ -32,7 +32,6 @@ import (
 	"godwit/node/health/metered"
 	"godwit/node/health/reach"
 	"godwit/node/health/shortage"
-	"godwit/node/internal/attach"
 	"godwit/node/internal/telemetry"
 	"godwit/node/secret"
 	"godwit/node/statestore"
@@ -93,8 +92,9 @@ type Node struct {
 	// hostLimits is a hash of hostRules, used to detect configuration mismatches between nodes.
 	hostLimits atomic.Uint32
 	warnings   warnings
-	// callers tracks the CLI processes that share this node. It is nil for a service.
-	callers    *attach.Registry
+	// identity and siblings are nil for a service.
+	identity   *identity
+	siblings   *siblings
 	remotes    *remoteRegistry
 	shortages  *shortage.Watcher
 	roots      *fileroot.Watcher
@@ -135,10 +135,9 @@ type role struct {
 	foreground bool
 	// library is set if the node is embedded in another program; see [EmbedConfig.Library].
 	library bool
-	// backgroundWorker is set if the node runs in the background worker process; see [EmbedConfig.Keeper].
-	backgroundWorker bool
-	// backgroundTransfers is [EmbedConfig.BackgroundTransfers].
-	backgroundTransfers func() map[string]bool
+	// embed and seat are set if foreground is.
+	embed EmbedConfig
+	seat  *seat
 	// lock is the data folder lock. It is released last, so that the next process does not start before all state is saved.
 	lock io.Closer
 }
@@ -198,7 +197,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		n.links.Metered = n.metered.Metered
 	}
 	n.traces = telemetry.OpenTraces(cfg.Name, cfg.Version, cfg.Logger)
-	for _, open := range []func() error{n.openSecrets, n.openTeams, n.openStores, n.openSource, n.openCallers, n.openTaskActions, n.openAudit, n.openAPI} {
+	for _, open := range []func() error{n.openSecrets, n.openTeams, n.openStores, n.openSource, n.openIdentity, n.openTaskActions, n.openAudit, n.openAPI} {
 		if err := open(); err != nil {
 			n.traces.Close()
 			return nil, err
@@ -252,6 +251,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			filepath.Join(n.cfg.DataDir, socketFile), filepath.Join(n.cfg.DataDir, lastCrashFile),
 			filepath.Join(n.cfg.DataDir, lastSeenFile), filepath.Join(n.cfg.DataDir, lastSeenDraft), filepath.Join(n.cfg.DataDir, formerFile),
 			filepath.Join(n.cfg.DataDir, checkpointsName), filepath.Join(n.cfg.DataDir, BackgroundFolder),
+			filepath.Join(n.cfg.DataDir, seatsFolder), filepath.Join(n.cfg.DataDir, socketFile+siblingSuffix),
 			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File, n.cfg.AuditLog,
 		},
 	}
@@ -277,6 +277,7 @@ func (n *Node) openSource() error {
 		return err
 	}
 	n.remotes = &remoteRegistry{
+		Local: n.role.foreground,
 		Check: func(ns string, r *remote.Remote) *errcode.Error { return n.scopes.of(ns).rules.CheckRemote(r) },
 		Users: func(ctx context.Context, name string) ([]string, error) { return n.engine.UsersOfRemote(ctx, name) },
 		CheckMove: func(ctx context.Context, r *remote.Remote) error {
@@ -377,6 +378,10 @@ func (n *Node) Run(ctx context.Context) error {
 	err := g.Run()
 	if n.role.ofCommand() {
 		n.stopRecordingCrashes()
+	}
+	n.siblings.leave()
+	if n.identity != nil {
+		n.identity.own.Close()
 	}
 	n.scopes.close()
 	if n.teams != nil {
@@ -507,14 +512,22 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		APIAddr:          n.cfg.AdvertisedAddr(n.Addr()),
 		GossipAddr:       n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
 	}
+	if n.role.foreground {
+		if n.siblings, err = n.joinSiblings(records.(*recordlog.Log)); err != nil {
+			return nil, &config.Error{Key: "data-dir", Message: "cannot share folder with other commands", Err: err}
+		}
+		cfg.Incarnation = n.role.seat.holder.Incarnation
+		cfg.Siblings = n.siblings
+		cfg.OnSelfChanged = n.siblings.became
+		cfg.Identity = n.identity
+	}
 	if n.role.ofCommand() {
+		panics.Go(ctx, func() { suspendBetweenWrites(ctx, n.siblings.Log) })
+		cfg.MaxFiles = n.role.embed.Slots
 		cfg.Crashed = n.recordCrashes(cfg.Incarnation)
 		cfg.Meter = nil // CLI commands do not export metrics
 	}
-	if n.role.foreground {
-		cfg.Callers = n.callers
-		cfg.SlotsOf = n.callers.SlotsOf
-	} else {
+	if !n.role.foreground {
 		cfg.Scopes = n.scopes
 		cfg.OnRenewed = n.lastSeen.setLease
 		cfg.CheckpointFiles = checkpointFolder(filepath.Join(n.cfg.DataDir, checkpointsName))

@@ -9,7 +9,6 @@ import (
 
 	"godwit/internal/network"
 	"godwit/node/config"
-	"godwit/node/internal/attach"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/s3/aws"
@@ -20,7 +19,7 @@ import (
 // a command that is not running.
 type accounts struct {
 	environments map[string]*account.Environment
-	findToken    attach.TokenFinder
+	findToken    func(ctx context.Context, scheme string) (account.Token, error)
 }
 
 // ownAccounts returns the accounts of this process.

@@ -33,6 +33,8 @@ type remoteRegistry struct {
 	// CheckMove returns an error if the new location of a remote would conflict with existing syncs. It is called
 	// before a remote is created, and before its root, server or user changes.
 	CheckMove func(ctx context.Context, r *remote.Remote) error
+	// Local is set if the state store is a data folder, where a command expects its change to apply at once.
+	Local bool
 
 	cache sync.Map // qualified name to *cachedRemote
 }
@@ -65,6 +67,9 @@ func (in namespaceRemotes) Current(ctx context.Context, name string) (*remote.Re
 
 // Cached implements [backend.Remotes].
 func (g *remoteRegistry) Cached(ctx context.Context, name string) (*remote.Remote, error) {
+	if g.Local {
+		return g.Current(ctx, name)
+	}
 	return g.find(ctx, name, time.Now().Add(-remote.MaxAge))
 }
 

@@ -59,14 +59,12 @@ func (n *Node) openAPI() error {
 		Slots:         n.cfg.Slots,
 		LocalState:    n.state.Dir != "",
 		TempDir:       n.cfg.DataDir,
-		Attach:        n.role.foreground,
 		NoService:     n.role.foreground,
 		Logger:        n.cfg.Logger,
 	}
 	if n.role.foreground {
-		cfg.Engine = n.callers.Engine(n.engine)
-		cfg.BackgroundTransfers = n.role.backgroundTransfers
-		cfg.Syncs = n.callers.Syncs(cfg.Syncs)
+		cfg.Engine = n.identity
+		cfg.BackgroundTransfers = n.role.embed.BackgroundTransfers
 	} else {
 		cfg.Warm = n.engine
 		cfg.ClusterID = func() string { return n.lastSeen.get().Cluster }
@@ -88,10 +86,7 @@ func (n *Node) openAPI() error {
 		ConnContext:       apigate.WithConn,
 		ErrorLog:          slog.NewLogLogger(n.cfg.Logger.Handler(), slog.LevelDebug),
 	}
-	switch {
-	case n.role.foreground: // only the user can open its socket
-		n.server.Handler = n.callers.Handler(n.withPipes(n.server.Handler), n.closing)
-	case n.tokens == nil && !n.cfg.Insecure:
+	if n.tokens == nil && !n.cfg.Insecure && !n.role.foreground { // only the user can open the socket of a command
 		localuser.Restrict(n.server, n.cfg.UserOf)
 	}
 	n.server.Protocols.SetHTTP1(true)
@@ -116,6 +111,12 @@ func (n *Node) secretsOf(ctx context.Context, id string) api.TransferSecrets {
 
 // serve runs the API until it is closed.
 func (n *Node) serve() error {
+	if n.role.foreground { // a command that connects to its background worker waits instead of being rejected
+		select {
+		case <-n.readiness.became:
+		case <-n.closing:
+		}
+	}
 	var err error
 	if n.cert != nil {
 		err = n.server.ServeTLS(n.role.listener, "", "")

@@ -18,17 +18,17 @@ import (
 // on BSD and 108 on Linux, including the NUL.
 const maxSocketPath = 103
 
-// socketPath returns the socket path for a data folder's node. The socket is in the data folder or, if that path is too
+// socketPath returns the socket path for a seat. The socket is in the seat's folder or, if that path is too
 // long, in a private temporary folder.
-func socketPath(dataDir string) (string, error) {
-	path := filepath.Join(dataDir, socketFile)
-	if len(path) <= maxSocketPath {
+func socketPath(seat string) (string, error) {
+	path := filepath.Join(seat, socketFile)
+	if len(path+siblingSuffix) <= maxSocketPath {
 		return path, nil
 	}
-	sum := sha256.Sum256([]byte(dataDir))
+	sum := sha256.Sum256([]byte(seat))
 	folder := filepath.Join(os.TempDir(), fmt.Sprintf("godwit-%d-%x", os.Getuid(), sum[:8]))
 	path = filepath.Join(folder, socketFile)
-	if len(path) > maxSocketPath {
+	if len(path+siblingSuffix) > maxSocketPath {
 		return "", config.Errorf("data-dir", "cannot create socket: data folder and temporary folder paths are both too long")
 	}
 	return path, privateFolder(folder)

@@ -31,7 +31,7 @@ func (n *Node) openStores() (err error) {
 	observed.S3.Observer = n.servers.Observer(namespace.Default)
 	open := observed.OpenObjects
 	if n.role.foreground {
-		open = openWaitingS3 // each command provides its own settings
+		open = openWaitingS3 // for jobs on other servers; see identity
 	}
 	if n.objects, err = open(n.buffers); err != nil {
 		return err

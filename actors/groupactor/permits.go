@@ -57,6 +57,10 @@ func (g *groupActor) updatePermits(ctx actor.Context) {
 	}
 	now := time.Now()
 	grant, revoke := group.Plan(g.state, g.members, now)
+	if len(grant) > 0 && g.MustClaim() {
+		g.Queue(entity.Save{}, updatePermits{})
+		return
+	}
 	for _, id := range grant {
 		m, _ := g.members.Get(id)
 		m.HasPermit = true

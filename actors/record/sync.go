@@ -2,7 +2,6 @@ package record
 
 import (
 	"fmt"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -37,14 +36,10 @@ func OpenSync(sealed []byte, key string, sealer Sealer) (*plan.Spec, error) {
 	return decodeSyncSpec(b), nil
 }
 
-// SyncWorkID returns a pseudo transfer ID that stands for a whole sync. Nodes track by transfer ID which CLI command is
-// running which job, and this lets them track syncs the same way. It never matches a real transfer's ID.
+// SyncWorkID returns a pseudo transfer ID that stands for a whole sync. It never matches a real transfer's ID.
 func SyncWorkID(name string) string {
 	return namespace.Derive(name, func(name string) string { return syncPrefix + name })
 }
-
-// SyncOfWorkID is the inverse of [SyncWorkID] for the namespace "default".
-func SyncOfWorkID(id string) (name string, ok bool) { return strings.CutPrefix(id, syncPrefix) }
 
 const syncPrefix = "sync:"
 

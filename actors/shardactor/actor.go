@@ -18,7 +18,7 @@ import (
 // it when it is idle. Receive dispatches these message families:
 //
 //	lifecycle   Started, Terminated, StopAll, Stopping    stop.go, row.go
-//	records     load, recordsListed, lookedUp             load.go, lookup.go, unreadable.go, audit.go
+//	records     load, recordsListed, lookedUp             load.go, lookup.go, unreadable.go, audit.go, changes.go
 //	requests    Create, Command, Get                      records.go, busy_destination.go
 //	scheduling  joined, PermitRequest, Granted, wakeDue   members.go, permits.go, transfers.go, alarms.go
 //	transfers   Changed, Idle, Lost, sweep                transfers.go, supervision.go, retention.go
@@ -132,6 +132,10 @@ func (s *shard) receiveRecords(ctx actor.Context) bool {
 		s.onOwnersEnded(ctx, msg)
 	case *recordsRead:
 		s.onRead(ctx, msg)
+	case *message.RecordsChanged:
+		s.onRecordsChanged(ctx, msg)
+	case *changesRead:
+		s.onChangesRead(ctx, msg)
 	case *recheckDue:
 		s.onRecheckDue(ctx)
 	case *auditDue:

@@ -35,6 +35,9 @@ type Config struct {
 	Pool *owner.Pool
 	// Index holds an entry for each of the node's transfers.
 	Index Index
+	// Watched reports whether a client watches a transfer that a sibling has changed. It is nil if the node has no
+	// siblings.
+	Watched func(id string) bool
 	// OnUnreadable is called with the reason when a record cannot be read, and with "" once the problem is resolved.
 	OnUnreadable func(record.Address, record.Reason)
 	// Verifying is a semaphore that limits how many shards at a time read the records of finished transfers to check

@@ -61,6 +61,7 @@
 //   - A record that cannot be decoded or decrypted is skipped, and its transfer is shown as failed. It is read again on
 //     each request, when the keys change, and every 5 minutes.
 //   - Another node may have created a transfer that the shard does not know, so it reads the record before reporting "not found".
+//   - The nodes of the commands on a data folder all load all shards. They learn of each other's writes; see changes.go.
 //   - After a state store rollback, a record may contradict its index entry. The shard compares the two on reads and
 //     5 s after each run, and reloads the transfer from the record if they differ.
 //

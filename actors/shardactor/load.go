@@ -40,6 +40,8 @@ type (
 		mayResume bool
 		// held is set if the transfer stays paused until a user resumes it.
 		held bool
+		// ours is set if this incarnation wrote the record and has not released it.
+		ours bool
 		// endedVersion is the record's version if the transfer is finished and needs no cleanup.
 		endedVersion storage.Version
 		// interrupted holds the record if the transfer was running when its node stopped or released it.
@@ -130,11 +132,13 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	if l.entry.Runs() || (l.entry.WantsSlot && state.Done() > 0 && rec.Envelope.GetOwner().GetReleased()) {
 		l.interrupted = &recentRecord{rec: rec, read: time.Now()}
 	}
-	l.held = s.cfg.Holds(rec)
+	l.ours = s.cfg.Self.Holds(rec.Envelope)
+	l.held = !l.ours && s.cfg.Holds(rec)
 	l.mayResume = !l.held && s.cfg.MayResume(state)
 	l.entry.HasPermit = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < permitGrace
 	if s.cfg.HasOtherOwner(ctx, rec) {
 		l.owner = new(s.cfg.Claims.Writer(rec.Envelope))
+		l.held = false
 	}
 	return l
 }
@@ -281,11 +285,15 @@ func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
 	}
 }
 
-// publish notifies watchers of a transfer that finished on another node.
+// publish notifies watchers of a transfer that another process has changed.
 func (s *shard) publish(t *transferRow) {
 	id := t.entry.ID
 	ours := t.otherOwner == nil
-	if !t.entry.Terminal() {
+	wanted := t.entry.Terminal()
+	if s.cfg.Watched != nil {
+		wanted = s.cfg.Watched(id)
+	}
+	if !wanted {
 		return
 	}
 	panics.Go(s.scope, func() {

@@ -125,6 +125,8 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.onCommand(ctx, msg)
 	case *message.Get:
 		r.forward(ctx, msg)
+	case *message.RecordsChanged:
+		r.forward(ctx, msg)
 	case *List:
 		r.onList(ctx, msg)
 	case *writerGone:

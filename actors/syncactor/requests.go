@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -13,6 +14,7 @@ import (
 	"godwit/actors/internal/requests/access"
 	"godwit/actors/record"
 	"godwit/internal/caller"
+	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/syncs"
@@ -152,6 +154,9 @@ func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.Syn
 func (s *Requests) send(ctx context.Context, request message.EntityRequest, call *recordpb.SyncCall) (*syncs.State, error) {
 	call.Caller = caller.Name(ctx)
 	call.CallerUser = caller.User(ctx)
+	if s.OnDemand && !call.GetFollowed() && !call.GetKeepOrder() { // those are not requests of a user
+		s.interruptIfLapsed(ctx, &request)
+	}
 	res := &recordpb.Sync{}
 	err := entity.AskWith(ctx, s.Router, request, call, res)
 	if err != nil || res.GetId() == "" {
@@ -159,6 +164,30 @@ func (s *Requests) send(ctx context.Context, request message.EntityRequest, call
 	}
 	return s.decode(request.At.ID, res)
 }
+
+// interruptIfLapsed stops a run that waits for new credentials in another command, so that a request to run the sync
+// continues it in this one. The keys in the other command's environment cannot be renewed.
+func (s *Requests) interruptIfLapsed(ctx context.Context, request *message.EntityRequest) {
+	if !slices.Contains([]string{message.OpCreate, message.OpRun, message.OpResume}, request.Op) {
+		return
+	}
+	if state, err := s.Get(ctx, request.At.ID); err != nil || !state.Outage.Err.AwaitsLogin() {
+		return
+	}
+	_, _ = s.ask(ctx, request.At.ID, message.OpInterrupt) // on error, the run stays where it is
+	for range releasePolls {
+		rec, err := s.Records.ReadEntity(ctx, request.At)
+		if err != nil || rec.Envelope.GetOwner().GetReleased() || retry.Sleep(ctx, releasePoll) != nil {
+			return
+		}
+	}
+}
+
+// A request checks up to releasePolls times whether an interrupted sync has come to rest.
+const (
+	releasePoll  = 10 * time.Millisecond
+	releasePolls = 200
+)
 
 func (s *Requests) decode(name string, res *recordpb.Sync) (*syncs.State, error) {
 	state, err := record.DecodeSync(res, s.Sealer)
@@ -253,11 +282,6 @@ func (s *Requests) Continue(ctx context.Context, name string) (*syncs.State, err
 // Pause stops the active run and the schedule until Resume is called.
 func (s *Requests) Pause(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpPause)
-}
-
-// Interrupt stops the active run until a command resumes it. Unlike Pause, it is not recorded as a user request.
-func (s *Requests) Interrupt(ctx context.Context, name string) (*syncs.State, error) {
-	return s.ask(ctx, name, message.OpInterrupt)
 }
 
 // Resume resumes a paused sync. If a run was in progress, another run starts after it finishes.

@@ -160,6 +160,7 @@ func (t *transferActor) onTick(ctx actor.Context) {
 		if t.state.FirstCheckpointDue(time.Now()) {
 			_ = t.apply(ctx, transfer.Lingered{})
 		}
+		t.showSiblings()
 		t.run.Sample()
 		t.checkFlow(ctx)
 		t.checkAdvance(ctx)
@@ -167,6 +168,15 @@ func (t *transferActor) onTick(ctx actor.Context) {
 		t.reportProgress(ctx, false)
 		t.publishProgress(ctx)
 		t.checkOverrun(ctx)
+	}
+}
+
+// showSiblings saves a running transfer whose record still says that it is queued, because the other commands list and
+// count it by that record. Most small files finish before this is due.
+func (t *transferActor) showSiblings() {
+	due := t.state.Spec.Group != "" || time.Since(t.slot.granted) >= quietInterval
+	if t.cfg.Claims.Runs != nil && t.stored.phase == transfer.PhaseQueued && due && !t.Awaits() {
+		t.Queue(transfer.Persist{})
 	}
 }
 

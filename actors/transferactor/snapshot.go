@@ -128,7 +128,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	t.state.Traits.MaxPut = t.maxPut()
 	t.state.Traits.Checkpoint = max(t.state.Traits.Checkpoint, t.cfg.Checkpoint)
 	t.stored.epoch = t.stored.rec.Envelope.Epoch
-	mine := owner.GetNode() == t.cfg.Self.Node && owner.GetIncarnation() == t.cfg.Self.Incarnation && !owner.GetReleased()
+	mine := t.cfg.Self.Holds(msg.rec.Envelope)
 	if !mine {
 		t.stored.epoch++
 	}
@@ -225,9 +225,6 @@ func (t *transferActor) onSaved(ctx actor.Context, msg *recordSaved) {
 		if msg.phase.Terminal() && t.reporting.unrecordedEnd != nil {
 			t.cfg.ReportEnd(*t.reporting.unrecordedEnd)
 			t.reporting.unrecordedEnd = nil
-		}
-		if msg.phase == transfer.PhaseCompleted && t.stored.phase != msg.phase && !t.state.HasLeftovers() {
-			t.cfg.Stores.Release(t.ID)
 		}
 		if t.cfg.MayRollBack && t.stored.phase == transfer.PhaseRunning && msg.phase != t.stored.phase {
 			ctx.Send(t.args.Reports, &RunEnded{ID: t.ID})

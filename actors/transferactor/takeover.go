@@ -96,7 +96,7 @@ func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, sta
 	switch owner := written.GetOwner(); {
 	case state.Phase.Terminal() && state.Dormant(): // a finished transfer is not claimed
 		return ""
-	case owner.GetNode() == c.Self.Node && owner.GetIncarnation() != c.Self.Incarnation:
+	case owner.GetNode() == c.Self.Node && owner.GetIncarnation() != c.Self.Incarnation, c.isSiblingCommand(written):
 		return afterRestart
 	case c.Claims.WriterDied(ctx, written, !state.Dormant(), acquiredAt):
 		return afterDeath
@@ -141,15 +141,21 @@ func (t *transferActor) countTakeover(ev transfer.Event) {
 }
 
 // HasOtherOwner reports whether a transfer still belongs to another owner. Finished transfers need no owner until they
-// are modified.
+// are modified. Nor do those that a sibling has paused: they run in the process that resumes them, with its settings.
 func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
 	writer := c.Claims.Writer(rec.Envelope)
 	if writer == ownership.Nobody {
 		return false
 	}
 	state := rec.State()
-	ended := state.Phase.Terminal() && state.Dormant()
-	return !ended && !c.Claims.MayTake(ctx, writer)
+	rests := state.Phase.Terminal() || (state.IsStopped() && c.isSiblingCommand(rec.Envelope))
+	needsOwner := !rests || !state.Dormant()
+	return needsOwner && !c.Claims.MayTake(ctx, writer)
+}
+
+// isSiblingCommand reports whether a record was written by another command on the same data folder.
+func (c *Config) isSiblingCommand(written *recordpb.Envelope) bool {
+	return c.Claims.Runs != nil && c.Claims.Writer(written) != ownership.Nobody && record.LeftByCommand(written, c.Self.Node, true)
 }
 
 // Holds reports whether a transfer left behind by another process should stay paused until it is explicitly resumed.

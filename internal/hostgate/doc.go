@@ -13,7 +13,8 @@
 //   - The node's [Share] of the host, set by package admission. A share of 0 connections blocks all requests.
 //   - The adaptive limits of the request's [Login], learned from the host's responses. A login is a namespace plus its
 //     credentials, so throttling one login does not slow down another.
-//   - Any limits the user set for the request's job, such as a sync ([WithLimits]).
+//   - Any limits the user set for the request's job, such as a sync ([WithLimits]). The processes on a data folder share
+//     these through locks; see siblings.go.
 //   - The congestion windows of the node and the host, which are described below.
 //
 // A connection limit is "stated" if it is explicitly configured, as opposed to a default or learned limit. Multiplexed

@@ -195,6 +195,9 @@ func (g *gate) scan(now time.Time) {
 		}
 		due := g.due(p, now)
 		if !due.After(now) {
+			due = p.takeFromSiblings(now)
+		}
+		if !due.After(now) {
 			g.dequeue(i)
 			g.admit(p, now)
 			continue

@@ -36,6 +36,8 @@ type Gates struct {
 	// inUse counts the admitted requests that have a connection of their own.
 	inUse   atomic.Int64
 	repeats RepeatTotals
+	// siblings is nil unless [Gates.ShareWith] was called.
+	siblings Siblings
 
 	mu    sync.Mutex // guards the fields below, and all gates and passes
 	gates map[hostlimit.Key]*gate
@@ -169,13 +171,17 @@ func (gs *Gates) gateFor(host hostlimit.Key, w work) *gate {
 	}
 	defaultShare := gs.defaultShare
 	gs.mu.Unlock()
+	shared := limiter{used: now}
+	if gs.siblings != nil && w != (work{}) {
+		shared.siblings = &siblingLimit{Siblings: gs.siblings, name: string(key), limits: w.limits}
+	}
 	return gs.add(&gate{
 		all:          gs,
 		key:          key,
 		host:         host,
 		own:          w.limits,
 		defaultShare: defaultShare(key, w.limits),
-		shared:       limiter{used: now},
+		shared:       shared,
 		window:       hostWindow{Window: congestion.NewWindow(now)},
 		logins:       map[Login]*login{},
 		lastRank:     map[string]float64{},

@@ -40,6 +40,8 @@ type limiter struct {
 
 	requests int64
 	sent     hostlimit.Meter
+	// siblings is nil unless other processes share the limits.
+	siblings *siblingLimit
 }
 
 // nextTurn returns the earliest time at which the rate limit allows another request.
@@ -47,7 +49,12 @@ func (l *limiter) nextTurn() time.Time {
 	if l.RequestRate == 0 {
 		return time.Time{}
 	}
-	return l.lastTurn.Add(time.Duration(rateMargin * float64(time.Second) / l.RequestRate))
+	return l.lastTurn.Add(interval(l.RequestRate))
+}
+
+// interval returns the time between requests at a rate per second.
+func interval(rate float64) time.Duration {
+	return time.Duration(rateMargin * float64(time.Second) / rate)
 }
 
 // counts reports whether a request counts against the connection limit. A multiplexed request counts only if the limit
@@ -105,6 +112,7 @@ func (l *limiter) release(p *Pass, now time.Time) {
 			l.streams--
 		}
 		l.changed = now
+		l.returnPlaces()
 	}
 }
 

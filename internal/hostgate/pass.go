@@ -177,7 +177,9 @@ func (p *Pass) await(ctx context.Context, followsCheck bool) error {
 
 func (p *Pass) countWaiting(change int) {
 	for _, l := range p.limiters {
-		l.waiting += change
+		if l.waiting += change; l.waiting == 0 {
+			l.siblings.stopWaiting()
+		}
 	}
 	if outer := p.call.outer; outer != nil {
 		outer.innerWaiting += change

@@ -47,7 +47,7 @@ func startAPI(t *testing.T, change func(*Config)) *testAPI {
 	a := &testAPI{engine: newFake(), cluster: newFakeCluster(), sets: newFakeSets(), closing: make(chan struct{}), logs: &bytes.Buffer{}}
 	cfg := Config{
 		Engine: a.engine, Cluster: a.cluster, Sets: a.sets, Spooler: a.engine, SigningKeys: keysOf("page key of a test"), WebhookKeys: keysOf("page key of a test"), Closing: a.closing,
-		Attach: true, LoopbackHosts: true, Ready: func() error { return nil },
+		LoopbackHosts: true, Ready: func() error { return nil },
 		Commands: func(name string) bool { return name == "notify" }, Channels: func(name string) bool { return name == "ops" },
 		Logger: slog.New(slog.NewTextHandler(a.logs, nil)),
 	}

@@ -101,7 +101,7 @@ func TestTokens(t *testing.T) {
 	if status, body := a.post(t, "ListTransfers?access_token="+testToken, `{}`); status != http.StatusBadRequest {
 		t.Errorf("token in the URL: %d %s", status, body)
 	}
-	for path, want := range map[string]int{"/livez": 200, "/readyz": 200, "/metrics": 401, "/openapi.yaml": 401, "/attached": 401, "/ui/": 200, "/": 401, "/x": 401} {
+	for path, want := range map[string]int{"/livez": 200, "/readyz": 200, "/metrics": 401, "/openapi.yaml": 401, "/ui/": 200, "/": 401, "/x": 401} {
 		resp, err := a.Client().Get(a.URL + path)
 		if err != nil {
 			t.Fatal(err)
@@ -131,18 +131,5 @@ func TestReadiness(t *testing.T) {
 	_ = resp.Body.Close()
 	if resp.StatusCode != http.StatusServiceUnavailable {
 		t.Fatalf("status %d", resp.StatusCode)
-	}
-}
-
-func TestAttachmentEndsWithTheNode(t *testing.T) {
-	a := startAPI(t, nil)
-	resp, err := a.Client().Get(a.URL + AttachPath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	close(a.closing)
-	if n, err := resp.Body.Read(make([]byte, 1)); n != 0 || err == nil {
-		t.Fatalf("read %d, %v", n, err)
 	}
 }

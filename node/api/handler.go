@@ -99,8 +99,6 @@ type Config struct {
 	LocalState bool
 	// TempDir is the folder in which large requests are buffered; "" is the system's temporary folder.
 	TempDir string
-	// Attach enables [AttachPath].
-	Attach bool
 	// NoService is set if the node is embedded in a command or a program. It then rejects calls that need a service.
 	NoService bool
 	// ServiceRuns, if not nil, reports whether a service is running on this node's data folder.
@@ -224,9 +222,6 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 	closed.Handle("GET /openapi.yaml", guard.Authorize(apigate.Description, http.HandlerFunc(serveDescription)))
 	if cfg.Metrics != nil {
 		closed.Handle("GET /metrics", guard.Authorize(apigate.Metrics, cfg.Metrics))
-	}
-	if cfg.Attach {
-		closed.Handle("GET "+AttachPath, guard.Authorize(apigate.Attach, attachment(cfg.Closing)))
 	}
 	if cfg.NoService {
 		refuseServiceCalls(closed)

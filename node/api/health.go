@@ -13,10 +13,6 @@ import (
 	healthv1 "godwit/protos/godwit/health/v1"
 )
 
-// AttachPath is an endpoint that sends response headers and then blocks until the node stops. Processes that share the
-// node keep a request open to detect shutdown.
-const AttachPath = "/attached"
-
 func serveLive(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, "ok\n")
 }
@@ -72,18 +68,4 @@ func (h grpcHealth) check(_ context.Context, _ connect.Spec, stream connect.Serv
 		status = healthv1.HealthCheckResponse_SERVING_STATUS_NOT_SERVING
 	}
 	return stream.Send(&healthv1.HealthCheckResponse{Status: status})
-}
-
-// attachment keeps the response open until closing is closed or the client disconnects.
-func attachment(closing <-chan struct{}) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.WriteHeader(http.StatusOK)
-		if http.NewResponseController(w).Flush() != nil {
-			return
-		}
-		select {
-		case <-closing:
-		case <-r.Context().Done():
-		}
-	})
 }

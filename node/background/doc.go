@@ -1,7 +1,7 @@
 // Package background runs transfers and syncs after the command that started them has exited, without a service.
 //
-// Without a server, jobs run in a data folder's node, which is hosted by one of the commands using that folder. A
-// background worker is a godwit process with no terminal. It attaches to or hosts that node, watches jobs like a
+// Without a server, each command runs its jobs in a node of its own. A background worker is a godwit process with no
+// terminal. It runs such a node for the commands that hand it their jobs, watches those jobs like a
 // foreground command, and exits when they finish. A ticket is a private file that lists one command's transfers and
 // syncs and its --then command. Only jobs with a ticket continue automatically. This package manages the files, locks
 // and processes; the worker's main loop is in cmd/godwit/internal/worker. Packages handover and relay provide the
@@ -23,7 +23,7 @@
 //
 // A worker reads its settings only at startup, so its key is a hash of the executable, the settings, and the environment
 // variables that select credentials (with --then, almost all variables). Commands with the same key share a worker. A
-// different profile or godwit version gets its own worker, which joins the same node; old workers are never killed. A
+// different profile or godwit version gets its own worker; old workers are never killed. A
 // worker started for resumed tickets gets a random key instead, since it may be missing secrets that a new command needs.
 //
 // # Handoff
@@ -32,10 +32,9 @@
 //     command is PID 1 in a container. The command takes a shared lock on KEY.users to keep its worker from exiting.
 //  2. The command starts the worker if it is not running. The worker runs in a new session, in /, and inherits none of
 //     the command's open files, so it survives a closed terminal and does not keep pipes open.
-//  3. The command creates its jobs in the node, which never runs in the command's own process. Its requests are
-//     attributed to the worker.
+//  3. The command creates its jobs in the worker's node, and has no node itself.
 //  4. The command writes the ticket durably and exits. If the write fails, it pauses the jobs and returns an error. If
-//     it is killed first, the worker's node pauses the jobs. Running a command again replaces its previous ticket.
+//     it is killed first, the jobs stop when the worker exits. Running a command again replaces its previous ticket.
 //
 // # Running jobs
 //
@@ -51,8 +50,8 @@
 //     logs the result, shows a desktop notification if requested, and removes the ticket. A failed shell command is
 //     not retried; its ticket is parked as [Failed] for a day so that the user can see the failure.
 //
-// A worker exits one second after finishing its last ticket, unless other commands are using its node or are about to
-// give it a ticket. It also waits for each task to finish its first attempt.
+// A worker exits one second after finishing its last ticket, unless a command is about to give it
+// another. It also waits for each task to finish its first attempt.
 //
 // A Go program's completion group has a single ticket for all members; see node/background/handover. The worker enables
 // the group, waits for it to finish, shows its notification, and runs the shell command. If that command's path has

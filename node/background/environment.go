@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/node/internal/attach"
+	"godwit/node"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/hf"
 )
@@ -24,8 +24,7 @@ type Environment struct {
 	Variables map[string]string `json:"variables,omitempty"`
 	// Secrets holds a short hash of each secret variable, to check whether a later command has the same value.
 	Secrets map[string]string `json:"secrets,omitempty"`
-	// Slots limits the worker's concurrent transfers. MemoryBudget applies to the node, if the worker hosts it. Zero
-	// selects the default.
+	// Slots and MemoryBudget apply to the worker's node. Zero selects the default.
 	Slots        int   `json:"slots,omitempty"`
 	MemoryBudget int64 `json:"memoryBudget,omitempty"`
 }
@@ -55,7 +54,7 @@ func absolute(list string) string {
 	paths := filepath.SplitList(list)
 	for i, path := range paths {
 		if !filepath.IsAbs(path) && !strings.HasPrefix(path, "~") {
-			paths[i] = attach.Absolute(path)
+			paths[i] = node.Absolute(path)
 		}
 	}
 	return strings.Join(paths, string(filepath.ListSeparator))

@@ -2,12 +2,17 @@ package background
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"net"
+	"net/http"
 	"os"
 	"slices"
 	"sync"
 
+	"godwit/internal/retry"
 	"godwit/node"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/disk"
@@ -27,6 +32,9 @@ type Handover struct {
 	setup     setup
 	variables Variables
 	users     *os.File
+	client    *http.Client
+	// Restarted, if not nil, is called when the worker had to be started again.
+	Restarted func(context.Context)
 
 	mu sync.Mutex // guards started
 	// started is the last worker that this process started, or nil.
@@ -36,7 +44,7 @@ type Handover struct {
 // Request describes a process that hands its jobs to a worker.
 type Request struct {
 	Launcher
-	// Config is the process's configuration for attaching to the node.
+	// Config is the process's configuration for a node.
 	Config node.EmbedConfig
 	// Variables is the worker's environment.
 	Variables Variables
@@ -52,6 +60,7 @@ func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
 	}
 	h := &Handover{folder: Folder{r.Config.DataDir}, launcher: r.Launcher, variables: r.Variables}
 	h.setup = r.setup()
+	h.client = &http.Client{Transport: node.SocketTransport(h.dial)}
 	var err error
 	if h.setup.Key, err = r.key(); err != nil {
 		return nil, err
@@ -84,7 +93,7 @@ func (r Request) setup() setup {
 // key returns a hash that is the same for all processes that can share a worker. A worker reads its settings only once,
 // so a command with a new profile, a changed .netrc file or a new godwit version needs a different worker.
 func (r Request) key() (string, error) {
-	settings, err := r.Config.Settings()
+	settings, err := json.Marshal(r.Config.Settings())
 	if err != nil {
 		return "", err
 	}
@@ -94,7 +103,7 @@ func (r Request) key() (string, error) {
 		}
 		return isSetting(name) || classOf(name) == ofLogin
 	})
-	limits := fmt.Sprint(r.Config.Slots, r.Config.MemoryBudget, node.Niceness())
+	limits := fmt.Sprint(r.Config.Slots, r.Config.MemoryBudget)
 	return digest(machineID(), versionOf(r.Program), versionOf(r.Config.Netrc), settings, variables.list(), limits), nil
 }
 
@@ -119,12 +128,52 @@ func (f Folder) checkSpace() error {
 	return probe.Close()
 }
 
-// Attach starts the background worker if necessary and connects to the data folder's node. The node always runs in
-// another process, and uses the worker's credentials for this process's jobs.
-func (h *Handover) Attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
-	cfg.HandsOverTo = h.setup.Key
-	cfg.LeaveToBackgroundWorker = func(ctx context.Context) (bool, error) { return true, h.ensureWorker(ctx) }
-	return node.Attach(ctx, cfg)
+// Connect starts the background worker if necessary, and waits until its node is ready.
+func (h *Handover) Connect(ctx context.Context) error {
+	for {
+		conn, _, err := h.await(ctx)
+		if err != nil {
+			return err
+		}
+		stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+		_, _ = io.WriteString(conn, "HEAD /readyz HTTP/1.0\r\n\r\n") // the read reports an error
+		answer, _ := io.ReadAll(conn)
+		stop()
+		_ = conn.Close()
+		if len(answer) > 0 {
+			return nil
+		}
+		// The worker has failed to start, which the next round reports.
+		if retry.Sleep(ctx, lockPoll) != nil {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// Do sends an API request to the worker's node. If the worker has exited, Do starts a new one.
+func (h *Handover) Do(r *http.Request) (*http.Response, error) { return h.client.Do(r) }
+
+func (h *Handover) dial(ctx context.Context) (net.Conn, error) {
+	conn, waited, err := h.await(ctx)
+	if waited && err == nil && h.Restarted != nil {
+		h.Restarted(ctx)
+	}
+	return conn, err
+}
+
+// await connects to the worker, and reports whether it was not listening at first.
+func (h *Handover) await(ctx context.Context) (_ net.Conn, waited bool, _ error) {
+	for pause := lockPoll; ; pause = min(pause*5/4, 25*lockPoll) {
+		if conn, err := node.DialWorker(ctx, h.folder.DataDir, h.setup.Key); err == nil {
+			return conn, waited, nil
+		}
+		if err := h.ensureWorker(ctx); err != nil {
+			return nil, false, err
+		}
+		if waited = true; retry.Sleep(ctx, pause) != nil {
+			return nil, false, context.Cause(ctx)
+		}
+	}
 }
 
 // ensureWorker starts the background worker if it is not running. If the previously started worker failed, ensureWorker
@@ -230,4 +279,7 @@ func (f Folder) removeEarlier(latest Name) {
 }
 
 // Close allows the worker to exit when its jobs finish.
-func (h *Handover) Close() { release(h.users) }
+func (h *Handover) Close() {
+	h.client.CloseIdleConnections()
+	release(h.users)
+}

@@ -78,9 +78,6 @@ type ResumeResult struct {
 	Workers []*Process
 }
 
-// Running reports whether any of the workers is still running.
-func (r ResumeResult) Running() bool { return slices.ContainsFunc(r.Workers, (*Process).Running) }
-
 // Resume starts workers for this machine's idle tickets that satisfy selects. Tickets with equal settings share a
 // worker. An error with one ticket does not prevent the others from being resumed.
 func (f Folder) Resume(ctx context.Context, l Launcher, selects func(*Ticket) bool) (ResumeResult, error) {

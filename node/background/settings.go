@@ -32,7 +32,7 @@ const proxySetting = "AWS.Proxy"
 // setting missing from this list would silently be taken from the command that resumes the job
 // (TestEverySettingIsClassed, TestEveryVariableIsClassed).
 var settings = []struct {
-	// field names a field of attach.Settings or node.EmbedConfig. It is empty for process-wide settings.
+	// field names a field of node.Settings or node.EmbedConfig. It is empty for process-wide settings.
 	field string
 	class class
 	// variables lists the environment variables that the field is derived from, separated by spaces.
@@ -48,7 +48,7 @@ var settings = []struct {
 	{"Cookies.File", sealed, ""},
 	{"Cookies.Shared", refused, ""},
 	{"Netrc", storedPath, "NETRC"},
-	{"Trust", storedPath, "SSL_CERT_FILE SSL_CERT_DIR"},
+	{"", storedPath, "SSL_CERT_FILE SSL_CERT_DIR"},
 	{"SSH.User", stored, "USER"},
 	{"SSH.KnownHosts", storedPath, ""},
 	{"SSH.Keys", storedPath, ""},

@@ -12,14 +12,13 @@ import (
 	"testing"
 
 	"godwit/node"
-	"godwit/node/internal/attach"
 	"godwit/node/secret"
 )
 
 // notSettings are the fields that describe a process or are derived from other fields, so that work cannot lose them.
 var notSettings = []string{
-	"DataDir", "Version", "Logger", "Library", "Keeper", "HandsOverTo", "LeaveToBackgroundWorker", "Waiting",
-	"AWSError", "View", "local", "Login", "Cookies.Store", "BackgroundTransfers",
+	"DataDir", "Version", "Logger", "Library", "Worker", "Waiting",
+	"AWSError", "Process", "Login", "Cookies.Store", "BackgroundTransfers",
 }
 
 // unclassed returns the fields of a struct that neither have a class, nor consist of fields that have one.
@@ -42,7 +41,7 @@ func unclassed(t reflect.Type, prefix string) (names []string) {
 }
 
 func TestEverySettingIsClassed(t *testing.T) {
-	for _, settingsType := range []reflect.Type{reflect.TypeFor[attach.Settings](), reflect.TypeFor[node.EmbedConfig]()} {
+	for _, settingsType := range []reflect.Type{reflect.TypeFor[node.Settings](), reflect.TypeFor[node.EmbedConfig]()} {
 		if names := unclassed(settingsType, ""); len(names) > 0 {
 			t.Errorf("%s has the fields %q, which background work would lose in a crash; class them in settings.go", settingsType, names)
 		}

@@ -41,7 +41,7 @@ func (f Folder) BecomeWorker(input io.Reader) (*Worker, error) {
 
 // Configure applies the worker's settings to cfg.
 func (k *Worker) Configure(cfg *node.EmbedConfig) {
-	cfg.Keeper = k.setup.Key
+	cfg.Worker = k.setup.Key
 	cfg.Cookies = k.setup.Cookies
 	cfg.Group = k.setup.Environment.Group
 	cfg.Slots = k.setup.Environment.Slots

@@ -2,10 +2,14 @@ package nodetest
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"encoding/json"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -79,8 +83,29 @@ func FollowToEnd(t *testing.T, a Attachment) *pb.Transfer {
 // hostDir is the environment variable that makes the test binary serve the given data folder until it is killed.
 const hostDir = "GODWIT_TEST_HOST_DIR"
 
-// StartHost starts a child process that runs a node on the data folder.
-func StartHost(t *testing.T, dir string) *exec.Cmd {
+// Host is a node in a child process. As an [Attachment], it sends requests to that node.
+type Host struct {
+	Process *os.Process
+	client  *http.Client
+	exited  chan struct{}
+}
+
+// HTTPClient implements [Attachment].
+func (h *Host) HTTPClient() *http.Client { return h.client }
+
+// Closed implements [Attachment].
+func (h *Host) Closed() <-chan struct{} { return h.exited }
+
+// Close kills the process and waits for its end.
+func (h *Host) Close(context.Context) error {
+	_ = h.Process.Kill() // it may have ended
+	<-h.exited
+	h.client.CloseIdleConnections()
+	return nil
+}
+
+// StartHost starts a child process that runs the first node on the data folder.
+func StartHost(t *testing.T, dir string) *Host {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = cloudtest.Environ(os.Environ(), hostDir+"="+dir)
@@ -91,12 +116,23 @@ func StartHost(t *testing.T, dir string) *exec.Cmd {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
+	line, err := bufio.NewReader(out).ReadString('\n')
+	h := &Host{Process: cmd.Process, exited: make(chan struct{})}
+	go func() {
+		defer close(h.exited)
 		_ = cmd.Wait()
-	})
-	if line, err := bufio.NewReader(out).ReadString('\n'); line != "ready\n" {
+	}()
+	var holder struct{ Socket string }
+	h.client = &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "unix", holder.Socket)
+	}}}
+	t.Cleanup(func() { _ = h.Close(context.Background()) })
+	if line != "ready\n" {
 		t.Fatalf("the other process says %q, %v", line, err)
 	}
-	return cmd
+	text, _ := os.ReadFile(filepath.Join(dir, "node.lock")) // decoding reports the error
+	if err := json.NewDecoder(bytes.NewReader(text)).Decode(&holder); err != nil {
+		t.Fatal(err)
+	}
+	return h
 }

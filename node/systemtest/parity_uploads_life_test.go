@@ -35,8 +35,7 @@ func killed(t *testing.T, f *farSide, upload *pb.Upload) *pb.Transfer {
 		t.Fatal(err)
 	}
 	other := nodetest.StartHost(t, dir)
-	ours := mustAttach(t, dir)
-	_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
+	_, err := nodetest.Attached(other).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Direction: pb.Transfer_UPLOAD, Upload: upload,
 		Source: &pb.Endpoint{Url: "file://" + source}, Destination: &pb.Endpoint{Url: f.URL + "/held"},
 	}})
@@ -51,7 +50,7 @@ func killed(t *testing.T, f *farSide, upload *pb.Upload) *pb.Transfer {
 	if err := other.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	<-ours.Closed()
+	<-other.Closed()
 	f.open()
 	return nodetest.FollowToEnd(t, mustAttach(t, dir))
 }

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/speedtest"
-	"godwit/node"
 	"godwit/node/api/rpctest"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -47,19 +46,18 @@ func TestTakeoverOfFileServers(t *testing.T) {
 			dir := t.TempDir()
 			dest := filepath.Join(t.TempDir(), "f")
 			other := nodetest.StartHost(t, dir)
-			ours := mustAttach(t, dir)
-			_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
+			_, err := nodetest.Attached(other).CreateTransfer(t.Context(), &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 				Id: "t1", Source: &pb.Endpoint{Url: url}, Destination: &pb.Endpoint{Url: "file://" + dest}, LimitRate: 16 << 20,
 				Headers: []*pb.Header{{Name: "Authorization", Value: "Basic " + login}}, Network: &pb.Network{HostKey: ssh.FingerprintSHA256(secure.HostKey)},
 			}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			untilStored(t, ours, size/2)
+			untilStored(t, other, size/2)
 			if err := other.Process.Kill(); err != nil {
 				t.Fatal(err)
 			}
-			<-ours.Closed()
+			<-other.Closed()
 			got := nodetest.FollowToEnd(t, mustAttach(t, dir))
 			if got.GetStatus() != pb.Transfer_COMPLETED {
 				t.Fatalf("after the takeover the transfer ended as %v, want COMPLETED", got)
@@ -75,7 +73,7 @@ func TestTakeoverOfFileServers(t *testing.T) {
 }
 
 // untilStored watches the transfer until size bytes are stored.
-func untilStored(t *testing.T, a *node.Attachment, size int64) {
+func untilStored(t *testing.T, a nodetest.Attachment, size int64) {
 	t.Helper()
 	stream, err := nodetest.Attached(a).WatchTransfers(t.Context(), &pb.WatchTransfersRequest{Ids: []string{"t1"}})
 	if err != nil {

@@ -18,8 +18,7 @@ func TestTakeoverFromAKilledProcess(t *testing.T) {
 	dir := t.TempDir()
 	dest := filepath.Join(t.TempDir(), "f")
 	other := nodetest.StartHost(t, dir)
-	ours := mustAttach(t, dir)
-	_, err := nodetest.Attached(ours).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
+	_, err := nodetest.Attached(other).CreateTransfer(t.Context(), &pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
 	})
 	if err != nil {
@@ -31,7 +30,7 @@ func TestTakeoverFromAKilledProcess(t *testing.T) {
 	if err := other.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	<-ours.Closed()
+	<-other.Closed()
 	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	got := nodetest.FollowToEnd(t, mustAttach(t, dir))
 	if got.GetStatus() != pb.Transfer_COMPLETED {

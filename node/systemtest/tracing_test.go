@@ -63,20 +63,19 @@ func TestTraceOverATakeover(t *testing.T) {
 	dir := t.TempDir()
 	dest := filepath.Join(t.TempDir(), "f")
 	other := nodetest.StartHost(t, dir)
-	ours := mustAttach(t, dir)
 	req := &pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f?token=SECRET")}, Destination: &pb.Endpoint{Url: "file://" + dest},
 		Headers: []*pb.Header{{Name: "Authorization", Value: "SECRET"}},
 	}}
 	ctx := rpctest.WithHeader(t.Context(), "Traceparent", "00-"+trace+"-"+caller+"-01")
-	if _, err := nodetest.Attached(ours).CreateTransfer(ctx, req); err != nil {
+	if _, err := nodetest.Attached(other).CreateTransfer(ctx, req); err != nil {
 		t.Fatal(err)
 	}
-	untilStored(t, ours, 1)
+	untilStored(t, other, 1)
 	if err := other.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	<-ours.Closed()
+	<-other.Closed()
 	origin.Set(func(b *webtest.Behavior) { b.StallTimes = 0 })
 	if got := nodetest.FollowToEnd(t, mustAttach(t, dir)); got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("after the takeover the transfer ended as %v, want COMPLETED", got)

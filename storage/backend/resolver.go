@@ -24,9 +24,6 @@ type Resolver struct {
 	// RulesForMany returns a function like Rules that examines each folder and each of the node's own files only once. The
 	// function must not outlive one call of the API. RulesForMany is required for removing files.
 	RulesForMany func() func(url string) *errcode.Error
-	// Reaches, if not nil, returns an error if this process would resolve a location differently than the client that
-	// requested it.
-	Reaches func(place.Place) error
 	// Hidden returns a predicate that reports whether a path under the given folder is one of the node's own files,
 	// such as its state. Both Hidden and its result may be nil.
 	Hidden func(folderURL string) func(path string) bool
@@ -86,11 +83,6 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	if r.Rules != nil && !at.Admitted {
 		if e := r.Rules(at.URL()); e != nil {
 			return nil, e
-		}
-	}
-	if r.Reaches != nil {
-		if err := r.Reaches(at.Place); err != nil {
-			return nil, err
 		}
 	}
 	scheme, _, _ := strings.Cut(at.URL(), "://")

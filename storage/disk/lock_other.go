@@ -21,3 +21,9 @@ func TryRLock(*os.File) (bool, error) { return false, errNoLocks }
 
 // Unlock is not supported on this platform.
 func Unlock(*os.File) error { return errNoLocks }
+
+// TryLockByte is not supported on this platform.
+func TryLockByte(*os.File, int64) (bool, error) { return false, errNoLocks }
+
+// UnlockByte is not supported on this platform.
+func UnlockByte(*os.File, int64) error { return errNoLocks }

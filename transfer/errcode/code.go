@@ -88,7 +88,6 @@ const (
 	ShuttingDown Code = "server.stopping"
 	NotOwner     Code = "server.not_owner"
 	NeedsServer  Code = "server.required"
-	Isolated     Code = "command.isolated"
 
 	GroupNotFound      Code = "group.not_found"
 	CompletionNotFound Code = "completion.not_found"

@@ -82,7 +82,6 @@ var codeTable = [...]Info{
 	{ShuttingDown, Transient, "SERVICE_UNAVAILABLE", exitUnreachable, 503, "Try another node, or try again later."},
 	{NotOwner, Transient, "SERVICE_UNAVAILABLE", exitUnreachable, 503, "Try again shortly."},
 	{NeedsServer, Refused, "CONFLICT", exitUnreachable, 409, "Pass the service URL with --server, or another folder with --data-dir."},
-	{Isolated, Refused, "CONFLICT", exitConflict, 409, "Wait for the other process to exit, or use another --data-dir."},
 
 	{GroupNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit group ls'."},
 	{CompletionNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the ID with 'godwit completion ls', or create the group."},

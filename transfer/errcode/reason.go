@@ -74,6 +74,9 @@ const (
 	RecordUnreadable Reason = "record unreadable"
 )
 
+// AwaitsLogin reports whether e means that a job needs new credentials. e may be nil.
+func (e *Error) AwaitsLogin() bool { return e != nil && e.Reason.ConcernsLogin() }
+
 // ConcernsLogin reports whether the reason is [Lapsed], [MaybeLapsed] or [WrongClock].
 func (r Reason) ConcernsLogin() bool { return r == Lapsed || r == MaybeLapsed || r == WrongClock }
 

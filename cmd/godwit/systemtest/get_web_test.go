@@ -76,7 +76,7 @@ func TestGetCarriesCookies(t *testing.T) {
 	}
 	for _, joined := range []bool{false, true} {
 		url := site(t, cookieSite)
-		if joined { // the node is that of another command
+		if joined { // another command is running
 			host, err := node.Attach(t.Context(), node.EmbedConfig{DataDir: os.Getenv("GODWIT_DATA_DIR")})
 			if err != nil {
 				t.Fatal(err)

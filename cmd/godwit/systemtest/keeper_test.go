@@ -11,10 +11,18 @@ import (
 	"godwit/storage/disk"
 )
 
-// killWorker kills the process that runs the node of a data folder, if there is one, and waits until it has ended.
+// killWorker kills the processes that run nodes on a data folder, and waits until they have ended.
 func killWorker(t *testing.T, dataDir string) {
 	t.Helper()
-	lock, err := os.OpenFile(filepath.Join(dataDir, "node.lock"), os.O_RDWR, 0)
+	others, _ := filepath.Glob(filepath.Join(dataDir, "nodes", "*", "node.lock"))
+	for _, path := range append(others, filepath.Join(dataDir, "node.lock")) {
+		killHolder(t, path)
+	}
+}
+
+func killHolder(t *testing.T, path string) {
+	t.Helper()
+	lock, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return // no node has run
 	}
@@ -25,7 +33,7 @@ func killWorker(t *testing.T, dataDir string) {
 		return
 	}
 	var holder struct{ PID int }
-	if json.NewDecoder(lock).Decode(&holder) == nil && holder.PID > 0 { // a background worker that is exiting has emptied the file
+	if json.NewDecoder(lock).Decode(&holder) == nil && holder.PID > 0 {
 		if worker, err := os.FindProcess(holder.PID); err == nil {
 			_ = worker.Kill()
 		}

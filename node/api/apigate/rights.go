@@ -53,7 +53,6 @@ const (
 	PutContent  = "PutContent"
 	Metrics     = "Metrics"
 	Description = "Description"
-	Attach      = "Attach"
 )
 
 // rule defines who may use a route and whether its use is audited.
@@ -70,7 +69,6 @@ var routeRules = map[string]rule{
 	PutContent:  {write, audit.Change},
 	Metrics:     {monitor, ""},
 	Description: {identify, ""},
-	Attach:      {configure, ""},
 
 	"TransferService/CreateTransfer":      {write, audit.Change},
 	"TransferService/CreateTransfers":     {write, audit.Change},

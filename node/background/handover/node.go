@@ -19,7 +19,7 @@ import (
 	"godwit/node/background"
 )
 
-// Node is a connection to a data folder's node, which runs in another process. If that process exits, the next request
+// Node is a connection to the node of a background worker. If that process exits, the next request
 // starts a new one. It is safe for concurrent use.
 type Node struct {
 	// Client sends its calls through [Node.Intercept] and [Node.Do].
@@ -38,10 +38,7 @@ type Node struct {
 	// interrupted is set if a call was canceled. Such a call may have started jobs without handing them to the
 	// background worker.
 	interrupted atomic.Bool
-
-	mu sync.Mutex // guards at; held while attaching
-	// at is the current connection to the node, or nil after Close.
-	at *node.Attachment
+	closed      sync.Once
 }
 
 // Join starts the background worker if necessary, and resumes the data folder's background jobs. commands maps the
@@ -65,14 +62,16 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	if n.config.DataDir, err = filepath.Abs(cfg.DataDir); err != nil {
 		return nil, err
 	}
-	n.config.BackgroundTransfers = n.folder().Transfers
 	request := background.Request{Launcher: n.launcher, Config: n.config, Variables: workerVariables(), RunsShell: len(commands) > 0}
 	if n.handover, err = background.OpenHandover(ctx, request); err != nil {
 		return nil, err
 	}
-	if n.at, err = n.handover.Attach(ctx, n.config); err != nil {
+	if err = n.handover.Connect(ctx); err != nil {
 		n.handover.Close()
 		return nil, err
+	}
+	n.handover.Restarted = func(ctx context.Context) {
+		n.resumeTickets(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, false) })
 	}
 	n.open, n.endCalls = context.WithCancel(context.WithoutCancel(ctx))
 	n.warn(ctx, n.updateCommands(ctx))
@@ -111,39 +110,16 @@ func (n *Node) warn(ctx context.Context, err error) {
 	}
 }
 
-// current returns the attachment to the node, and reattaches if it was closed.
-func (n *Node) current(ctx context.Context) (*node.Attachment, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.at == nil {
-		return nil, http.ErrServerClosed
-	}
-	select {
-	case <-n.at.Closed():
-	default:
-		return n.at, nil
-	}
-	at, err := n.handover.Attach(ctx, n.config)
-	if err != nil {
-		return nil, err
-	}
-	n.at.HTTPClient().CloseIdleConnections()
-	n.at = at
-	n.resumeTickets(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, false) })
-	return at, nil
-}
-
 // Do sends a request to the node.
 func (n *Node) Do(r *http.Request) (*http.Response, error) {
+	if n.open.Err() != nil {
+		return nil, http.ErrServerClosed
+	}
 	// The node outlives this connection, so Close must cancel pending requests itself.
 	ctx, cancel := context.WithCancelCause(r.Context())
 	stop := context.AfterFunc(n.open, func() { cancel(http.ErrServerClosed) })
 	context.AfterFunc(ctx, func() { stop() }) // the client cancels each request when it has the response
-	at, err := n.current(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return at.HTTPClient().Do(r.WithContext(ctx))
+	return n.handover.Do(r.WithContext(ctx))
 }
 
 // Close detaches from the node, and allows the worker to exit when its jobs finish.
@@ -152,13 +128,6 @@ func (n *Node) Close() error {
 		n.warn(n.open, n.adopt(n.open))
 	}
 	n.endCalls()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.at == nil {
-		return nil
-	}
-	err := n.at.Close(context.Background())
-	n.at = nil
-	n.handover.Close()
-	return err
+	n.closed.Do(n.handover.Close)
+	return nil
 }

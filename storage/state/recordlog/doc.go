@@ -73,5 +73,6 @@
 //
 // Start with format.go for the entry format and store.go for the API. The write path is in queue.go and write.go,
 // and the lock file in notes.go. scan.go and view.go distinguish torn writes from corruption, and compact.go
-// implements compaction. index.go is a sorted map, and peek.go lists keys without opening the store.
+// implements compaction. index.go is a sorted map, changes.go reports the writes of other processes, and peek.go lists
+// keys without opening the store.
 package recordlog

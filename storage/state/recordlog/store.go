@@ -49,12 +49,16 @@ type Log struct {
 	// mu guards view and its contents.
 	mu   sync.RWMutex
 	view *view
+	// changes holds the keys for [Log.Changes], or nil if they are not tracked. It is guarded by mu.
+	changes map[string]struct{}
 	// spare holds buffers from an earlier batch for reuse. It is guarded by mu.
 	spare appender
 	// durable is the newest sequence number known to be synced.
 	durable atomic.Uint64
 
 	queue queue
+	// writing is a semaphore that is held while the lock file may be locked for a batch.
+	writing chan struct{}
 	// background tracks the background compaction, if one is running.
 	background sync.WaitGroup
 	// compacting is set while a compaction runs.
@@ -98,7 +102,7 @@ func openFolder(root string, own bool) (*Log, error) {
 	if !filepath.IsAbs(root) {
 		return nil, disk.Invalid("open records", root, "root must be an absolute path")
 	}
-	l := &Log{root: root, path: filepath.Join(root, logName), sys: realSystem(), minGarbage: minGarbage}
+	l := &Log{root: root, path: filepath.Join(root, logName), sys: realSystem(), minGarbage: minGarbage, writing: make(chan struct{}, 1)}
 	if err := l.open(own); err != nil {
 		if l.lock != nil {
 			_ = l.lock.Close()

@@ -35,6 +35,8 @@ type view struct {
 	damage damage
 	// syncFailed is set if a sync of the file has failed.
 	syncFailed bool
+	// changes, if not nil, collects the keys of the entries that advance reads.
+	changes map[string]struct{}
 }
 
 // damage describes acknowledged entries that have become unreadable. Keys whose newest entry may be among them are
@@ -204,6 +206,9 @@ func (v *view) add(e scanned) {
 	case foundEntry:
 		v.durable = max(v.durable, e.head.durable)
 		v.apply(e)
+		if v.changes != nil {
+			v.changes[e.key] = struct{}{}
+		}
 	case foundBadBody:
 		v.damage.inFile = true
 		v.put(e.location(true))

@@ -27,7 +27,9 @@ func (l *Log) drain() {
 		if l.queue.stopIfEmpty() {
 			return
 		}
+		l.writing <- struct{}{}
 		l.runBatch(l.lockForBatch())
+		<-l.writing
 	}
 }
 
@@ -51,6 +53,19 @@ func (l *Log) writeEntries(f *os.File, entries []byte, offset int64) (int, error
 		if disk.KindOf(err, "") != storage.ErrFull || !l.MakeRoom() {
 			return n, err
 		}
+	}
+}
+
+// holdTimeout limits how long HoldWrites waits. A batch that takes longer is waiting for another process or the disk.
+const holdTimeout = time.Second
+
+// HoldWrites waits for the running batch, and keeps this process from locking the log until release is called.
+func (l *Log) HoldWrites() (release func()) {
+	select {
+	case l.writing <- struct{}{}:
+		return func() { <-l.writing }
+	case <-time.After(holdTimeout):
+		return func() {}
 	}
 }
 
@@ -188,6 +203,7 @@ func (l *Log) catchUp(noted uint64) error {
 		return l.reload()
 	}
 	if info.Size() > l.view.end {
+		l.view.changes = l.changes
 		if err := l.view.advance(info.Size(), noted); err != nil {
 			return err
 		}
@@ -217,6 +233,7 @@ func (l *Log) reload() error {
 		v.release()
 		return err
 	}
+	l.noteChanges(v)
 	l.replace(v)
 	l.markDurable(v.durable)
 	return nil

@@ -21,6 +21,8 @@ type Config struct {
 	Self    ownership.Owner
 	Alone   bool
 	Records *record.Store
+	// HasSiblings is set if other processes run nodes on the same data folder.
+	HasSiblings bool
 	// MayRollBack indicates that the state store can lose recent writes while the node is running.
 	MayRollBack bool
 	// Retention is how long finished entities are kept.
@@ -57,6 +59,8 @@ type (
 	}
 	// Reread makes an entity reload its record.
 	Reread struct{}
+	// Changed tells an entity that a sibling has written its record.
+	Changed struct{}
 	// Idle reports that the entity has nothing to do. LastSeen is the sequence number of the last request it received.
 	// Absent is set if the entity does not exist.
 	Idle struct {

@@ -91,13 +91,25 @@ type (
 
 // Receive implements actor.Actor.
 func (e *Shell) Receive(ctx actor.Context) {
-	if _, ok := ctx.Message().(*Reread); ok {
+	switch ctx.Message().(type) {
+	case *Reread:
 		e.Reload(ctx)
-		return
+	case *Changed:
+		// A write in progress finds out by itself whether it is based on the newest record.
+		if !e.Owns() {
+			e.Reload(ctx)
+		} else if !e.cfg.Self.Holds(e.Record.Envelope) && !e.Awaits() {
+			e.logic.OnStop(ctx)
+			e.Reload(ctx)
+		}
+	default:
+		e.Actor.Receive(ctx)
+		e.reportHealth(ctx)
 	}
-	e.Actor.Receive(ctx)
-	e.reportHealth(ctx)
 }
+
+// MustClaim reports whether the entity must save its record before it acts, because a sibling may have loaded it too.
+func (e *Shell) MustClaim() bool { return e.cfg.HasSiblings && !e.cfg.Self.Holds(e.Record.Envelope) }
 
 // Load implements owner.Logic.
 func (e ownerLogic) Load(ctx actor.Context) {
@@ -185,7 +197,7 @@ func (e ownerLogic) Execute(ctx actor.Context, effect any) {
 	e.shown = nil
 	switch effect.(type) {
 	case Save:
-		e.save(ctx)
+		e.save(ctx, false)
 	case Forget:
 		e.forget(ctx)
 	default:
@@ -208,7 +220,9 @@ func (e ownerLogic) OnResult(ctx actor.Context, msg any) {
 
 // OnIdle implements owner.Logic.
 func (e ownerLogic) OnIdle(ctx actor.Context, lastSeen int) {
-	if idle, until := e.logic.OnIdle(); idle {
+	if idle, until := e.logic.OnIdle(); idle && e.mustRelease() {
+		e.save(ctx, true)
+	} else if idle {
 		ctx.Request(e.Reports, &Idle{
 			At:             e.At,
 			LastSeen:       lastSeen,
@@ -219,6 +233,13 @@ func (e ownerLogic) OnIdle(ctx actor.Context, lastSeen int) {
 			NeedsAttention: e.reporter != nil && e.reporter.Attention() != nil,
 		})
 	}
+}
+
+// mustRelease reports whether an idle entity must give up its record. A sync runs with the settings of its command, so
+// the next run belongs to whichever command asks for it.
+func (e *Shell) mustRelease() bool {
+	ofSync := e.At.Kind == record.KindSync || e.At.Kind == record.KindBatch
+	return ofSync && e.cfg.Records.Role == recordpb.Owner_COMMAND && e.cfg.HasSiblings && !e.MustClaim()
 }
 
 // OnStop implements owner.Logic.
@@ -251,7 +272,7 @@ func (e *Shell) Answer(to *actor.PID, show func() proto.Message) {
 }
 
 // save persists the current state. It coalesces all queued writes, up to the first queued deletion.
-func (e *Shell) save(ctx actor.Context) {
+func (e *Shell) save(ctx actor.Context, releasing bool) {
 	end := slices.Index(e.Pending, any(Forget{}))
 	if end < 0 {
 		end = len(e.Pending)
@@ -262,7 +283,9 @@ func (e *Shell) save(ctx actor.Context) {
 	if err != nil {
 		panic(err)
 	}
-	raw, env, err := e.Record.Encode(body, e.cfg.Records.Writer(e.cfg.Self.Record()))
+	writer := e.cfg.Records.Writer(e.cfg.Self.Record())
+	writer.Released = releasing
+	raw, env, err := e.Record.Encode(body, writer)
 	if err != nil {
 		panic(err)
 	}

@@ -93,6 +93,13 @@ func (r *Command) TransferID() string { return r.ID }
 // TransferID implements ForTransfer.
 func (r *Get) TransferID() string { return r.ID }
 
+// RecordsChanged tells a shard that another process has written or deleted some of its records. The response is a
+// RecordsChanged with the keys that must be reported again later.
+type RecordsChanged struct{ Keys []string }
+
+// TransferID implements ForTransfer.
+func (r *RecordsChanged) TransferID() string { return record.IDOfKey(r.Keys[0]) }
+
 // StopAll stops shards gracefully and persists each transfer. Grace is how long in-flight parts may take to finish.
 type StopAll struct {
 	Grace time.Duration

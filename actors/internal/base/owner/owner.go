@@ -156,6 +156,9 @@ func (a *Actor) Own(ctx actor.Context) {
 // Owns reports whether the record is loaded and belongs to this node.
 func (a *Actor) Owns() bool { return a.owns }
 
+// Awaits reports whether the queue is blocked, for example by a write.
+func (a *Actor) Awaits() bool { return a.awaiting }
+
 // Lose gives up ownership of the record, canceling all goroutines and failing pending requests with err.
 func (a *Actor) Lose(ctx actor.Context, err *errcode.Error) {
 	a.owns = false

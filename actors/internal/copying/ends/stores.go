@@ -13,8 +13,8 @@ import (
 // Stores resolves the backends that transfers use.
 type Stores struct {
 	Backends *backend.Resolver
-	// Callers is used instead of Backends on a node shared by several commands. It is nil on a service.
-	Callers Callers
+	// Identity chooses the backends of a job. It is nil on a service.
+	Identity Identity
 	// Scoped, if not nil, returns the backends that the transfers of a namespace use instead of
 	// Backends. Spool is the URL of the spool folder, which transfers always reach through
 	// Backends, even if Scoped is set.

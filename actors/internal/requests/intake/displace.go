@@ -139,8 +139,9 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 	cancel := transfer.Cancel{By: later.Spec.CreatedBy, ByUser: later.Spec.CreatedByUser}
 	// Without the ETag, the command would also cancel a transfer that was just resumed or just received its content.
 	etag := view.ETag
+	ofSibling := in.Siblings != nil && view.Node != in.Node
 	switch why := earlier.DisplacementBy(later, standalone); {
-	case earlier.AwaitsContent() && !in.mayBeReceiving(ctx, id):
+	case earlier.AwaitsContent() && !ofSibling && !in.mayBeReceiving(ctx, id):
 		cancel.Reason = "it had received no content"
 	case why == transfer.DisplacedPaused:
 		cancel.Reason = "it was paused"

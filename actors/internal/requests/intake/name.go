@@ -68,6 +68,9 @@ func (in *Intake) checkName(ctx context.Context, spec request.Spec) (*transfer.S
 		spec.Destination.NameInFolder(), other.Spec.ID)
 }
 
+// siblingTimeout limits the wait for a name that another process has locked. That process may be suspended.
+const siblingTimeout = 5 * time.Second
+
 // LockName locks a destination while it is checked and claimed. Without the lock, a small file could be written between
 // another transfer's check and its creation.
 func (in *Intake) LockName(destination string) (unlock func()) {
@@ -79,7 +82,16 @@ func (in *Intake) LockName(destination string) (unlock func()) {
 		}
 		<-other.(chan struct{})
 	}
+	unlockSiblings := func() {}
+	if in.Siblings != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), siblingTimeout)
+		defer cancel()
+		if unlock, err := in.Siblings.Lock(ctx, "name "+destination); err == nil {
+			unlockSiblings = unlock
+		}
+	}
 	return func() {
+		unlockSiblings()
 		in.names.Delete(destination)
 		close(own)
 	}

@@ -30,6 +30,8 @@ type Config struct {
 	Records  *record.Store
 	// StoreOverNetwork is true if Records is remote, so that each request has network latency.
 	StoreOverNetwork bool
+	// Live, if not nil, adds the progress of a transfer that a sibling runs; see [router.Router.Live].
+	Live func(context.Context, message.ForTransfer, *message.Result) *message.Result
 	// OnDemand is set if the node runs inside a CLI command. Such a node decodes its summaries of finished transfers
 	// lazily.
 	OnDemand   bool

@@ -113,6 +113,9 @@ func (l *Lister) read(ctx context.Context, e *index.Entry) (*record.View, *errco
 	if res.Err != nil {
 		return nil, res.Err
 	}
+	if l.cfg.Live != nil {
+		res = l.cfg.Live(ctx, &message.Get{ID: e.ID}, res)
+	}
 	return res.View, nil
 }
 

@@ -55,6 +55,13 @@ func (f *feed[T]) onlyBatched(key string) bool {
 	return len(f.readers[allKeys]) == 0 && !slices.ContainsFunc(f.readers[key], func(r *reader[T]) bool { return !r.batched() })
 }
 
+// hasReaders reports whether anyone subscribes to key.
+func (f *feed[T]) hasReaders(key string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.readers[allKeys])+len(f.readers[key]) > 0
+}
+
 // Len returns the number of keys that have readers.
 func (f *feed[T]) Len() int {
 	f.mu.Lock()

@@ -20,8 +20,10 @@ import (
 // Config is the configuration of a Hub.
 type Config struct {
 	// Node is the name of this node. Alone is true if it has no peers.
-	Node    string
-	Alone   bool
+	Node  string
+	Alone bool
+	// Refresh publishes the changes that siblings have made. It is nil if the node has none.
+	Refresh func(context.Context)
 	Cluster Cluster
 	Lister  Lister
 	// Stores provides access to downloaded files.
@@ -95,7 +97,7 @@ func (h *Hub) destination(ctx context.Context, spec *request.Spec) backend.PartW
 
 // Publish publishes the state of a local transfer. It does not block.
 func (h *Hub) Publish(id string, s *record.View) {
-	if h.cfg.Alone {
+	if ofSibling := h.cfg.Refresh != nil && s.Node != h.cfg.Node; h.cfg.Alone && !ofSibling {
 		h.queued.update(id, s)
 	}
 	h.own.publish(id, s)
@@ -108,6 +110,12 @@ func (h *Hub) Publish(id string, s *record.View) {
 func (h *Hub) Postpone(id string) bool {
 	h.queued.remove(id)
 	return h.own.onlyBatched(id) && h.all.onlyBatched(id)
+}
+
+// Watched reports whether anyone watches a transfer that a sibling has changed. Like Postpone, it notes the change.
+func (h *Hub) Watched(id string) bool {
+	h.queued.remove(id)
+	return h.all.hasReaders(id)
 }
 
 // SetNodes updates the list of other nodes. All watches then reread their transfers, which may have moved.

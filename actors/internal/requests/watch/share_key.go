@@ -36,7 +36,6 @@ func keyOf(s *transfer.State) []byte {
 		spec.Source.URL(),
 		networkKey(spec.Source.Network),
 		strconv.Itoa(s.Changes), // transfers that found changed content or a wrong checksum share only among themselves
-		spec.Settings.Local,     // commands may differ in their logins and trusted CAs
 		namespace.Of(spec.ID),   // namespaces differ in their networks and files
 	}
 	for _, h := range spec.Source.Headers {

@@ -66,26 +66,31 @@ type Watch struct {
 	// reread is signaled when changes may have been missed.
 	reread chan struct{}
 	timer  *time.Ticker
+	// siblingTimer fires when the watch must look for the changes of siblings. It is nil if none is scheduled.
+	siblingTimer <-chan time.Time
 	// began is when the watch was created, and lastRead is when it last started reading its transfers.
 	began, lastRead time.Time
 	// keepsRunning is true if one of the watched transfers runs only as long as a client is watching it. The watch must
 	// then regularly tell that transfer's node that the client is still there.
 	keepsRunning bool
+	// elsewhere holds the transfers that a sibling owns or may resume. The value is true for those that are running.
+	elsewhere map[string]bool
 }
 
 // Watch starts watching the given transfers, or all transfers if ids is empty. The caller must close the returned
 // Watch.
 func (h *Hub) Watch(ids []string) *Watch {
 	w := &Watch{
-		hub:      h,
-		reader:   h.all.subscribe(ids...),
-		unread:   ids,
-		all:      len(ids) == 0,
-		reread:   make(chan struct{}, 1),
-		seen:     make(map[string]record.Moment, len(ids)),
-		timer:    time.NewTicker(rereadInterval),
-		began:    time.Now(),
-		lastRead: time.Now(),
+		hub:       h,
+		reader:    h.all.subscribe(ids...),
+		unread:    ids,
+		all:       len(ids) == 0,
+		reread:    make(chan struct{}, 1),
+		seen:      make(map[string]record.Moment, len(ids)),
+		timer:     time.NewTicker(rereadInterval),
+		began:     time.Now(),
+		lastRead:  time.Now(),
+		elsewhere: map[string]bool{},
 	}
 	if w.all {
 		w.next = h.pages()
@@ -152,6 +157,9 @@ func (w *Watch) wait(ctx context.Context) (view *record.View, again bool, err er
 			return view, false, nil
 		}
 		select {
+		case <-w.siblingsDue():
+			w.readSiblings(ctx)
+			return nil, true, nil
 		case <-w.reader.Ready():
 			if w.reader.batched() {
 				w.collect(ctx)
@@ -288,10 +296,11 @@ func (w *Watch) nextListed(ctx context.Context) (*record.View, bool, error) {
 func (w *Watch) accept(view *record.View) bool {
 	id := view.State.Spec.ID
 	now := view.Moment()
-	if last, ok := w.seen[id]; ok && now.Before(last) {
+	if last, ok := w.seen[id]; ok && now.Before(last) && !w.isAbandoned(view) {
 		return false
 	}
 	w.seen[id] = now
+	w.noteSibling(view)
 	if view.State.Spec.WhileAttached && !w.keepsRunning && !w.all {
 		w.keepsRunning = true
 		w.timer.Reset(rereadInterval)

@@ -16,8 +16,8 @@
 //     in that group, and finally the job with the earliest [Request.Rank]. Once high-priority jobs hold half of a
 //     namespace's slots, a group with no running jobs gets a slot for a default-priority job.
 //  3. The job may have to wait further: for its shard to finish moving to another node, for a pause requested by its host
-//     to expire, for a free connection to its host, or for its command to drop below its own limit ([Config.SlotsOf]). In
-//     each case the scheduler moves on to the next job, so a saturated host or command does not block the others.
+//     to expire, for a free connection to its host, or for its command to drop below its own limit ([Config.MaxFiles]). In
+//     each case the scheduler moves on to the next job, so a saturated host does not block the others.
 //  4. Otherwise the job receives [Granted] and runs. It reports [Progress] once its host has responded.
 //  5. Running jobs share their host's connections: by weight among namespaces, and equally within a namespace. When another
 //     job needs a connection, a running job receives [ConnectionsChanged] with a lower limit. Its connections are

@@ -37,9 +37,7 @@ func (s *scheduler) recountNode() error {
 	for _, held := range s.migrating {
 		inQueues += held.Len()
 	}
-	for _, parked := range s.commandQueues {
-		inQueues += parked.Len()
-	}
+	inQueues += s.overLimit.Len()
 	sets := scheduler{hosts: hostSet{}, inUse: hostSet{}, withSlots: hostSet{}, blockedHosts: hostSet{}}
 	for _, h := range s.hosts {
 		sets.reindex(h)

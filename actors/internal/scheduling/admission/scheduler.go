@@ -20,6 +20,8 @@ type scheduler struct {
 	// elastic allows the concurrency limit to be exceeded for small transfers, and for the first job of a host that has
 	// none running.
 	elastic bool
+	// maxFiles is [Config.MaxFiles].
+	maxFiles int
 	policy
 	// namespaces provides the settings of all namespaces. byNamespace holds the state of those with jobs on this node.
 	namespaces            namespace.Directory
@@ -39,12 +41,12 @@ type scheduler struct {
 	// quotaDemands holds the quota requests to send immediately.
 	quotaDemands []demand
 	// A job that is not running is either in its host's queue or in one of the queues below.
-	waiting       *queue             // jobs waiting for a slot
-	commandQueues map[command]*queue // jobs whose command is at its concurrency limit
-	delayed       *waiters           // jobs waiting for their start time
-	migrating     map[int]*waiters   // jobs whose shard is moving to another node
-	byID          map[string]*waiter
-	running       map[string]*runningJob
+	waiting   *queue           // jobs waiting for a slot
+	overLimit *queue           // jobs that wait because of maxFiles
+	delayed   *waiters         // jobs waiting for their start time
+	migrating map[int]*waiters // jobs whose shard is moving to another node
+	byID      map[string]*waiter
+	running   map[string]*runningJob
 	// multiConnJobs holds the running jobs that may open more than one connection.
 	multiConnJobs map[string]*runningJob
 	// queuedIn counts the queued jobs by shard.
@@ -114,7 +116,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		queuedIn:      map[int]int{},
 		queuedSizes:   map[*waiter]int{},
 		waiting:       newQueue(),
-		commandQueues: map[command]*queue{},
+		overLimit:     newQueue(),
 		delayed:       &waiters{before: byTime},
 		migrating:     map[int]*waiters{},
 		breakers:      newBreakers(),
@@ -202,9 +204,7 @@ func (s *scheduler) countSlot(g *runningJob, n int) {
 	}
 	t.usage.add(g.path(), n)
 	s.waiting.reorder(g, n > 0)
-	for _, jobs := range s.commandQueues {
-		jobs.reorder(g, n > 0)
-	}
+	s.overLimit.reorder(g, n > 0)
 	for _, h := range s.blockedHosts {
 		if h.blocked != nil {
 			h.blocked.reorder(g, n > 0)
@@ -311,7 +311,7 @@ func (s *scheduler) admit(now time.Time) []Request {
 	var out []Request
 	asked := s.pendingLeases(now)
 	for asked+len(s.hostsToLease) < s.slots {
-		s.requeueCommandJobs()
+		s.requeueBelowLimit()
 		t := s.waiting.choose(func(t *namespaceState) (int, bool) { return t.running, !t.capped() })
 		if t == nil {
 			break
@@ -329,8 +329,8 @@ func (s *scheduler) admit(now time.Time) []Request {
 			s.countQueued(e, -1)
 			s.maybeIdleHosts = append(s.maybeIdleHosts, h.name)
 			s.postpone(e)
-		case s.isFull(e.request.command, false):
-			s.waitForCommand(e)
+		case s.isFull(false):
+			s.overLimit.push(e)
 		case !s.mayStart(e):
 			h.capacityWaiter = cmp.Or(h.capacityWaiter, e)
 			s.block(e)
@@ -413,7 +413,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return "the transfer is moving to another node"
 	case e.ns.capped():
 		return e.ns.whyCapped()
-	case s.isFull(e.request.command, false):
+	case s.isFull(false):
 		return "the command's slots are all in use (--slots)"
 	case !s.mayStart(e):
 		return "all slots on this node are in use" + e.ns.describeSharing(e.ns.running, len(s.running))

@@ -11,10 +11,10 @@ import (
 
 // addOfCommand adds jobs of a command that has one slot, in the order of their names.
 func addOfCommand(s *scheduler, host string, jobs int) {
+	s.maxFiles = 1
 	for i := range jobs {
 		s.add(newRequest(fmt.Sprint(host, i), func(r *Request) {
 			r.Host = host
-			r.command = command{id: "list", slots: 1}
 		}))
 	}
 }
@@ -28,14 +28,12 @@ func wantStarted(t *testing.T, s *scheduler, second int, want ...string) {
 	}
 }
 
-func TestCommandLimitDoesNotBlockOtherCommands(t *testing.T) {
+func TestCommandLimit(t *testing.T) {
 	s := elasticScheduler(0, 0)
 	addOfCommand(s, "h", 4)
 	wantStarted(t, s, 0, "h0")
 	s.setProgress(&Progress{ID: "h0"})
-	s.add(newRequest("other"))
-	wantStarted(t, s, 60, "other")
-	s.remove("other")
+	wantStarted(t, s, 60)
 	s.remove("h1")
 	wantStarted(t, s, 61)
 	s.remove("h0")
@@ -53,26 +51,21 @@ func TestUnresponsiveHostReleasesCommandSlot(t *testing.T) {
 
 func TestHighPriorityPreemptsWithinCommand(t *testing.T) {
 	s := elasticScheduler(0, 0)
-	add := func(id string, priority request.Priority, c command) {
+	add := func(id string, priority request.Priority) {
 		s.add(newRequest(id, func(r *Request) {
 			r.Priority = priority
-			r.command = c
 		}))
 	}
-	queue := command{id: "queue", slots: 1}
-	add("low", request.PriorityLow, queue)
+	s.maxFiles = 1
+	add("low", request.PriorityLow)
 	wantStarted(t, s, 0, "low")
-	add("other", request.PriorityLow, command{})
-	wantStarted(t, s, 1, "other")
-	for _, id := range []string{"low", "other"} {
-		s.setProgress(&Progress{ID: id, Priority: request.PriorityLow, Resumable: true, Left: time.Hour})
-	}
-	add("urgent", request.PriorityHigh, queue)
+	s.setProgress(&Progress{ID: "low", Priority: request.PriorityLow, Resumable: true, Left: time.Hour})
+	add("urgent", request.PriorityHigh)
 	wantStarted(t, s, 2)
 	if victims := s.preempt(at(4)); len(victims) != 1 || victims[0].ID != "low" {
-		t.Fatalf("%d jobs are preempted, want only the job of the same command", len(victims))
+		t.Fatalf("%d jobs are preempted, want the one that runs", len(victims))
 	}
 	s.remove("low")
-	add("low", request.PriorityLow, queue)
+	add("low", request.PriorityLow)
 	wantStarted(t, s, 4, "urgent")
 }

@@ -80,11 +80,9 @@ func (s *scheduler) preempt(now time.Time) (victims []*runningJob) {
 			add(t, s.saturatedHost(q.high.first, now))
 		}
 	}
-	for c, jobs := range s.commandQueues {
-		for _, q := range jobs.of {
-			if overdue(q) && s.isFull(c, false) {
-				victims = append(victims, s.pickVictim(now, func(g *runningJob) bool { return g.command == c && g.preemptible() })...)
-			}
+	for t, q := range s.overLimit.of {
+		if overdue(q) && s.isFull(false) {
+			add(t, "")
 		}
 	}
 	for _, h := range s.blockedHosts {

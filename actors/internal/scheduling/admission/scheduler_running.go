@@ -64,7 +64,7 @@ func (s *scheduler) mayStart(e *waiter) bool {
 	if s.atCapacity() && e.host.pending >= min(maxPending, s.slots)+e.host.smallFileCredit {
 		return false
 	}
-	if c := e.request.command; e.host.pending >= min(maxPending, c.slots) && s.isFull(c, true) {
+	if e.host.pending >= min(maxPending, s.maxFiles) && s.isFull(true) {
 		return false // otherwise a slow host could take an unlimited number of the command's jobs
 	}
 	return s.hasSlot() || s.mayStartSlotless(e) || s.mayExceedLimit(e.host)

@@ -26,8 +26,8 @@ type Config struct {
 	Slots int
 	// Elastic allows exceeding the concurrency limit for small files and for hosts with no running jobs.
 	Elastic bool
-	// SlotsOf, if not nil, returns the CLI command that owns a job and that command's concurrency limit.
-	SlotsOf func(id, group string) (command string, slots int)
+	// MaxFiles is a command's limit on the files that it copies at a time, or 0. Unlike Slots, it is never exceeded.
+	MaxFiles int
 	// AbandonsHosts enables circuit breakers that fail a job once its host has been unresponsive for several minutes.
 	AbandonsHosts bool
 	// HostRules returns the current per-host limits. It may be nil.
@@ -95,8 +95,6 @@ type (
 		LongRetry bool
 		// hostErr is the host's last error if its circuit breaker is open.
 		hostErr *errcode.Error
-		// command identifies the CLI command that submitted the job.
-		command command
 	}
 	// Release cancels a request and frees its slot.
 	Release struct{ ID string }
@@ -246,6 +244,7 @@ func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, hostlimit.ServerConnections)
 	s.refreshPolicy()
 	s.scheduler.elastic = s.cfg.Elastic
+	s.scheduler.maxFiles = s.cfg.MaxFiles
 	s.scheduler.breakers.abandonsHosts = s.cfg.AbandonsHosts
 	s.scheduler.loginKey = s.cfg.LoginKey
 	s.scheduler.namespaces = s.cfg.Namespaces
@@ -267,9 +266,6 @@ func (s *slots) Receive(ctx actor.Context) {
 		stop(&s.tick)
 	case *Request:
 		s.refreshPolicy()
-		if s.cfg.SlotsOf != nil {
-			msg.command.id, msg.command.slots = s.cfg.SlotsOf(msg.ID, msg.Group)
-		}
 		s.scheduler.add(*msg)
 		s.admit(ctx)
 	case *Release:

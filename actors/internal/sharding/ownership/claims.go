@@ -18,6 +18,15 @@ type Claims struct {
 	Nodes *Nodes
 	// Serves reports whether the given node incarnation is a reachable member of the cluster.
 	Serves func(Owner) bool
+	// Runs is nil unless the node has siblings; see router.Siblings. What it knows takes precedence over a lease, so
+	// that a suspended process keeps its records, and a killed one loses them at once.
+	Runs func(node, incarnation string) (runs, known bool)
+}
+
+// Holds reports whether o wrote a record and has not released it.
+func (o Owner) Holds(written *recordpb.Envelope) bool {
+	writer := written.GetOwner()
+	return writer.GetNode() == o.Node && writer.GetIncarnation() == o.Incarnation && !writer.GetReleased()
 }
 
 // Writer returns the last writer of a record. It returns Nobody if the record was released or was last written by this
@@ -34,6 +43,11 @@ func (c *Claims) Writer(written *recordpb.Envelope) Owner {
 func (c *Claims) MayTake(ctx context.Context, writer Owner) bool {
 	if writer == Nobody || (!c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer))) {
 		return true
+	}
+	if c.Runs != nil {
+		if runs, known := c.Runs(writer.Node, writer.Incarnation); known {
+			return !runs
+		}
 	}
 	// A CLI command may share a data folder with a server, and run a transfer in a shard that the ownership table
 	// assigns to the server. If the server took over that record, both processes would run the transfer, so the record

@@ -71,7 +71,11 @@ func (rt *Router) call(ctx context.Context, to placement.Member, kind string, re
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", kind, err)
 	}
-	answer, err := rt.send(ctx, to, kind, body)
+	send := rt.send
+	if rt.cfg.Siblings != nil {
+		send = rt.cfg.Siblings.Call
+	}
+	answer, err := send(ctx, to, kind, body)
 	if err != nil {
 		return fmt.Errorf("call node %s (%s): %w", to.Name, kind, err)
 	}

@@ -25,6 +25,9 @@ type Config struct {
 	Registry message.Asker
 	// Peers is nil on a standalone node.
 	Peers Peers
+	// Siblings is nil on a service. Changed makes the node reread records that it wrote without their actors.
+	Siblings Siblings
+	Changed  func(keys ...string)
 	// Owners looks up the owner of each shard, and Nodes looks up the leases of other nodes.
 	Owners *ownership.Directory
 	Nodes  *ownership.Nodes
@@ -165,7 +168,7 @@ func (rt *Router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
 
 // IsTemporary reports whether a failed request may succeed if it is retried shortly, possibly on another node.
 func (rt *Router) IsTemporary(err *errcode.Error) bool {
-	if rt.cfg.Peers == nil || rt.stopping.Load() {
+	if (rt.cfg.Peers == nil && rt.cfg.Siblings == nil) || rt.stopping.Load() {
 		return false
 	}
 	return errors.Is(err, record.ErrNotHere) || err.Code == errcode.ShuttingDown
@@ -176,6 +179,9 @@ func (rt *Router) requestOnce(ctx context.Context, msg message.ForTransfer) *mes
 	to, err := rt.owner(msg.TransferID())
 	if err != nil {
 		return &message.Result{Err: err}
+	}
+	if rt.cfg.Siblings != nil {
+		return rt.requestAmongSiblings(ctx, to, msg)
 	}
 	res := rt.requestAt(ctx, to, msg)
 	if res.Holder == "" || res.Holder == to.Name {

@@ -31,7 +31,7 @@ func NodeWarnings(a *cli.App, n *pb.Node) (texts []string) {
 
 // nodeName returns a node's display name, or "" for the embedded node, which is an implementation detail.
 func nodeName(name string) string {
-	if name == node.EmbeddedName {
+	if node.IsEmbedded(name) {
 		return ""
 	}
 	return cli.Printable(name)

@@ -110,27 +110,10 @@ func (b *backgroundWork) folderError(err error) error {
 	return e
 }
 
-// attach connects to the data folder's node. If attach has to start a background worker, the node runs in the worker
-// rather than in this process.
-func (b *backgroundWork) attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
-	if b.handover == nil {
-		resumed := b.resume(ctx)
-		cfg.LeaveToBackgroundWorker = func(context.Context) (bool, error) { return resumed.Running(), nil }
-		return node.Attach(ctx, cfg)
-	}
-	// Start this command's background worker before resuming other jobs, because it takes over the jobs of the previous
-	// worker.
-	at, err := b.handover.Attach(ctx, cfg)
-	if err == nil {
-		b.resume(ctx)
-	}
-	return at, err
-}
-
 // resume resumes background jobs that were interrupted by a crash or a reboot, if the command's role allows it.
-func (b *backgroundWork) resume(ctx context.Context) background.ResumeResult {
+func (b *backgroundWork) resume(ctx context.Context) {
 	if b.role < Works {
-		return background.ResumeResult{}
+		return
 	}
 	resumed, err := b.folder.Resume(ctx, b.launcher, func(t *background.Ticket) bool { return t.Resumable(ctx, b.role == Resumes) })
 	if err != nil && ctx.Err() == nil {
@@ -139,7 +122,6 @@ func (b *backgroundWork) resume(ctx context.Context) background.ResumeResult {
 	if len(resumed.Tickets) > 0 {
 		b.note("Resuming interrupted jobs in the background. To check progress: " + b.app.CommandLine("status"))
 	}
-	return resumed
 }
 
 // close releases the background worker started for --detach, allowing it to exit.
@@ -325,12 +307,8 @@ func SyncFailed(m *pb.Sync, isKind func(*pb.Error) bool) bool {
 	return (m.GetStatus() == pb.Sync_FAILED || m.GetStatus() == pb.Sync_INCOMPLETE) && (isKind(m.GetError()) || lostFiles)
 }
 
-// Guests returns the number of other commands that are using the node hosted by this process. If the process that
-// hosted the node has exited, Guests reconnects first.
-func (s *Session) Guests(ctx context.Context) (int, error) {
-	at, err := s.node.current(ctx)
-	if err != nil {
-		return 0, err
-	}
-	return at.Guests(), nil
+// Failure returns an error if the node in this process has failed.
+func (s *Session) Failure(ctx context.Context) error {
+	_, err := s.node.current(ctx)
+	return err
 }

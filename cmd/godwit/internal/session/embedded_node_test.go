@@ -17,6 +17,7 @@ import (
 
 // fakeAttachment is an attachment whose node is an HTTP server.
 type fakeAttachment struct {
+	runningNode
 	server *httptest.Server
 	closed chan struct{}
 	left   bool
@@ -39,16 +40,15 @@ func (s *fakeAttachment) HTTPClient() *http.Client {
 		return new(net.Dialer).DialContext(ctx, "tcp", s.server.Listener.Addr().String())
 	}}}
 }
-func (s *fakeAttachment) Hosting() bool               { return true }
-func (s *fakeAttachment) Guests() int                 { return 0 }
+func (s *fakeAttachment) Name() string                { return node.EmbeddedName }
 func (s *fakeAttachment) Closed() <-chan struct{}     { return s.closed }
 func (s *fakeAttachment) Close(context.Context) error { s.left = true; return s.failure }
 
-func TestEmbeddedNodeJoinsAgain(t *testing.T) {
+func TestEmbeddedNodeStartsAgainAfterAStop(t *testing.T) {
 	first := newFakeAttachment(t, "first")
 	second := newFakeAttachment(t, "second")
 	queue := []*fakeAttachment{first, second}
-	m := &embeddedNode{join: func(context.Context) (attachment, error) {
+	m := &embeddedNode{start: func(context.Context) (runningNode, error) {
 		if len(queue) == 0 {
 			return nil, errors.New("nobody is left")
 		}
@@ -77,11 +77,13 @@ func TestEmbeddedNodeJoinsAgain(t *testing.T) {
 	if a != "first" || b != "first" {
 		t.Errorf("asked %s, then %s", a, b)
 	}
-	close(first.closed)
+	if err := m.stop(t.Context(), false); err != nil {
+		t.Fatal(err)
+	}
 	if got := ask(); got != "second" || !first.left {
 		t.Errorf("after the first ended: %s", got)
 	}
-	if err := m.leave(t.Context()); err != nil || !second.left {
+	if err := m.stop(t.Context(), true); err != nil || !second.left {
 		t.Errorf("leave: %v", err)
 	}
 	if got := ask(); got != http.ErrServerClosed.Error() {
@@ -92,8 +94,8 @@ func TestEmbeddedNodeJoinsAgain(t *testing.T) {
 // A failed node in this process is not restarted, and the command returns the node's error.
 func TestEmbeddedNodeEndsWithItsNode(t *testing.T) {
 	only := newFakeAttachment(t, "only")
-	joined := 0
-	m := &embeddedNode{join: func(context.Context) (attachment, error) { joined++; return only, nil }}
+	started := 0
+	m := &embeddedNode{start: func(context.Context) (runningNode, error) { started++; return only, nil }}
 	if _, err := m.current(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -104,8 +106,8 @@ func TestEmbeddedNodeEndsWithItsNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if _, err := c.Get(t.Context(), "a"); cli.Describe(err).GetMessage() != only.failure.Error() || joined != 1 {
-			t.Errorf("joined %d times, got %v", joined, err)
+		if _, err := c.Get(t.Context(), "a"); cli.Describe(err).GetMessage() != only.failure.Error() || started != 1 {
+			t.Errorf("started %d times, got %v", started, err)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func WouldHaveFailed(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_QUEUED && t.GetAttention() != nil && t.GetAttentionDeadline() != nil
 }
 
-// WatchAndResume is like Watch, but also resumes unattended transfers, for example after the process hosting the node
+// WatchAndResume is like Watch, but also resumes unattended transfers, for example after the command that ran them
 // exits.
 func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
 	return s.Resuming(ctx, s.Watch(ctx, ids...))
@@ -51,7 +51,7 @@ func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*
 // no command is running it.
 func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
-		offered := map[string]obstacle{}
+		offered := map[string]string{}
 		for t, err := range states {
 			if err == nil && s.Embedded() {
 				s.offerSettings(ctx, t, offered)
@@ -78,37 +78,35 @@ func (s *Session) resumeUnattended(ctx context.Context, id string) (*pb.Transfer
 	return s.Resume(ctx, id)
 }
 
-// obstacle identifies why a transfer is waiting, so that offerSettings contacts the node only once for each cause. It
-// includes the owner's epoch, so that a new owner is contacted again.
-type obstacle struct {
-	reason string
-	epoch  int64
-}
-
-// offerSettings tells the node that this command is now running a waiting transfer, in case the transfer needs
-// credentials that only this command has. It does so by calling Start, which has no other effect on a transfer that has
-// already started.
-func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map[string]obstacle) {
-	now := obstacle{t.GetWaitReason() + t.GetError().GetCode(), t.GetOwner().GetEpoch()}
-	if now.reason == "" || now == offered[t.GetId()] || t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus()) {
+// offerSettings lets this command take over a transfer that waits for new credentials in another one, once for each
+// cause. It does so by calling Start, which has no other effect on a transfer that has already started.
+func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map[string]string) {
+	now := t.GetWaitReason() + t.GetError().GetCode()
+	if now == "" || now == offered[t.GetId()] || t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus()) {
 		return
 	}
 	offered[t.GetId()] = now
 	_, _ = s.Start(ctx, t.GetId()) // on error, the transfer keeps its settings and the watch shows the wait reason
 }
 
-// PauseAll pauses an interrupted command's transfers. Any other command that is running the same transfers resumes
-// them. Transfers on a server or in the background keep running.
+// PauseAll pauses an interrupted command's transfers. Any other command that waits for the same transfers resumes
+// them. Transfers on a server, in the background or in another command keep running.
 func (s *Session) PauseAll(ids ...string) { s.pauseAll(ids, s.Hosting()) }
 
 // PauseNow is like PauseAll, but for a command that does not exit immediately afterward.
 func (s *Session) PauseNow(ids ...string) { s.pauseAll(ids, false) }
 
-// Halt is like PauseNow, but may stop the whole node if no other command is using it. Pausing thousands of transfers
+// Halt is like PauseNow, but may stop the whole node. Pausing thousands of transfers
 // one by one takes seconds, during which the remaining ones keep sending requests. The next API call starts a new node,
 // in which the transfers are paused.
 func (s *Session) Halt(ids ...string) {
-	s.pauseAll(ids, len(ids) > MaxCalls && s.Embedded() && s.node.stopIfAlone())
+	stops := len(ids) > MaxCalls && s.Hosting()
+	if stops {
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+		defer cancel()
+		_ = s.node.stop(ctx, false) // the next call reports the error
+	}
+	s.pauseAll(ids, stops)
 }
 
 func (s *Session) pauseAll(ids []string, nodeStops bool) {
@@ -124,7 +122,7 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), s.stopBy)
 	defer cancel()
-	transferService := godwitv1connect.NewTransferServiceClient(connect.NewClient(connecthttp.NewTransport(s.node, node.AttachedURL)))
+	transferService := godwitv1connect.NewTransferServiceClient(connect.NewClient(connecthttp.NewTransport(s.local, node.AttachedURL)))
 	var g errgroup.Group
 	g.SetLimit(MaxCalls)
 	// Pause the newest first. Otherwise queued transfers would start in place of the paused
@@ -134,6 +132,9 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 			break
 		}
 		g.Go(func() error {
+			if s.runsElsewhere(ctx, id) {
+				return nil
+			}
 			// Ignore errors: the transfer may have finished, or may not be interruptible.
 			_, _ = transferService.PauseTransfer(ctx, &pb.PauseTransferRequest{Id: id, Unattended: true})
 			return nil
@@ -145,6 +146,19 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 // commandEnded is the reason for canceling a transfer that cannot continue without its command.
 const commandEnded = "its command ended"
 
+// runsElsewhere reports whether this command only follows a transfer that another one is running.
+func (s *Session) runsElsewhere(ctx context.Context, id string) bool {
+	if !s.Hosting() {
+		return false
+	}
+	at, err := s.node.current(ctx)
+	if err != nil {
+		return false
+	}
+	t, err := s.Get(ctx, id)
+	return err == nil && t.GetOwner().GetNode() != at.Name()
+}
+
 // Abandon cancels a transfer that cannot continue without its command, even if ctx is already canceled.
 func (s *Session) Abandon(ctx context.Context, id string) {
 	s.stopBy = time.Now().Add(stopTimeout)
@@ -154,7 +168,7 @@ func (s *Session) Abandon(ctx context.Context, id string) {
 }
 
 // PauseInterrupted pauses the sync run of an interrupted command, unless the run is a background job. This is necessary
-// only if the node is hosted by another process. A node in this process stops when the command exits, and no other node
+// only if the node is that of a background worker. A node in this process stops when the command exits, and no other node
 // resumes its runs.
 func (s *Session) PauseInterrupted(ctx context.Context, name string) {
 	s.keepPaused(nil, name)
@@ -166,8 +180,6 @@ func (s *Session) PauseInterrupted(ctx context.Context, name string) {
 	_, _ = s.PauseSync(ctx, name) // the run may have finished
 }
 
-// Hosting reports whether the data folder's node runs in this process, in which case its transfers stop when the
+// Hosting reports whether the session's node runs in this process, in which case its transfers stop when the
 // process exits.
-func (s *Session) Hosting() bool {
-	return s.Embedded() && s.node.hosting()
-}
+func (s *Session) Hosting() bool { return s.node != nil }

@@ -1,5 +1,5 @@
-// Package session connects a command to the servers given by --server, or to the local node for a data
-// folder. The local node runs in this process unless another process is already running it. The package
+// Package session connects a command to the servers given by --server, or to a node on a data folder. That
+// node runs in this process or, with --detach, in a background worker. The package
 // also provides a constructor for commands that only need a session.
 package session
 
@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
@@ -26,8 +28,8 @@ const leaveTimeout = 30 * time.Second
 // PageSize is the number of transfers requested per list call.
 const PageSize = 500
 
-// rejoinTimeout is how long to keep retrying a call after the process hosting the node exits.
-const rejoinTimeout = time.Minute
+// repeatTimeout is how long to keep retrying a call if the background worker exits, or a job changes its owner.
+const repeatTimeout = time.Minute
 
 // Session is an API client connected to either servers or an embedded node.
 type Session struct {
@@ -35,7 +37,9 @@ type Session struct {
 	// Servers are the servers as given by the user; empty for an embedded node.
 	Servers []string
 	app     *cli.App
-	// node and background are nil for a session with servers.
+	// local sends requests to the node on the data folder. It and background are nil for a session with servers. node
+	// is nil unless that node runs in this process.
+	local      connecthttp.HTTPClient
 	node       *embeddedNode
 	background *backgroundWork
 	// stopBy is the exit deadline if the command was interrupted, and zero otherwise.
@@ -51,25 +55,25 @@ type Session struct {
 func (s *Session) CommandLine(words ...string) string { return s.app.CommandLine(words...) }
 
 // Embedded reports whether the session uses the node of the data folder instead of a server.
-func (s *Session) Embedded() bool { return s.node != nil }
+func (s *Session) Embedded() bool { return s.local != nil }
 
-// leave detaches from the embedded node, leaving its transfers resumable. It does not use the command's context, which
+// leave stops the embedded node, leaving its transfers resumable. It does not use the command's context, which
 // may already be canceled.
 func (s *Session) leave() error {
+	defer s.background.close()
 	if s.node == nil {
 		return nil
 	}
-	defer s.background.close()
 	end := s.stopBy
 	if end.IsZero() {
 		end = time.Now().Add(leaveTimeout)
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), end)
 	defer cancel()
-	return s.node.leave(ctx)
+	return s.node.stop(ctx, true)
 }
 
-// open connects to the servers, or joins the embedded node.
+// open connects to the servers, or starts an embedded node.
 func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
 	if err := t.checkNamespace(a); err != nil {
 		return nil, err
@@ -108,31 +112,28 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 		return nil, err
 	}
 	b := newBackgroundWork(a, t, dir)
+	s := &Session{app: a, background: b}
 	if t.Detach.On {
-		if err := b.openHandover(ctx, &t.Detach, t.embedConfig(a, dir)); err != nil {
-			return nil, err
+		// Start this command's worker before resuming other jobs, because it takes over those of the previous worker.
+		if err = b.openHandover(ctx, &t.Detach, t.embedConfig(a, dir)); err == nil {
+			err = b.handover.Connect(ctx)
 		}
+		s.local = b.handover
+	} else {
+		s.node = &embeddedNode{start: func(ctx context.Context) (runningNode, error) { return node.Attach(ctx, t.embedConfig(a, dir)) }}
+		s.local = s.node
+		_, err = s.node.current(ctx)
 	}
-	m := &embeddedNode{
-		dataDir: dir,
-		join:    func(ctx context.Context) (attachment, error) { return b.attach(ctx, t.embedConfig(a, dir)) },
+	if err == nil {
+		s.Client, err = client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: s.local, RepeatFor: repeatTimeout})
 	}
-	if _, err := m.current(ctx); err != nil {
+	if err != nil {
 		b.close()
 		return nil, err
 	}
-	if why := node.IgnoredSetting(dir); why != "" && t.Role == Works {
-		a.Warn(why)
-	}
-	// If the process hosting the node is killed during a call, this process starts the node itself and retries the
-	// call.
-	c, err := client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: m, RepeatFor: rejoinTimeout})
-	if err != nil {
-		return nil, err
-	}
-	s := &Session{Client: c, app: a, node: m, background: b}
+	b.resume(ctx)
 	if b.work != nil {
-		b.work.HasSecret = background.RemotesWithSecret(ctx, c.Remote)
+		b.work.HasSecret = background.RemotesWithSecret(ctx, s.Remote)
 	}
 	s.removeKilledPipes(ctx)
 	return s, nil
@@ -172,7 +173,7 @@ func (s *Session) Cat(ctx context.Context, w io.Writer, id string, offset int64)
 // onlyWriter hides other methods of a writer, so that io.CopyBuffer uses the buffer.
 type onlyWriter struct{ io.Writer }
 
-// embedConfig returns the settings for attaching to a data folder's node.
+// embedConfig returns the settings for a node on a data folder.
 func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 	cfg := node.EmbedConfig{
 		DataDir: dataDir,

@@ -42,7 +42,7 @@ type Target struct {
 	Role   Role
 	Detach Detach
 	Quiet  bool
-	// Configure, if not nil, changes how the command attaches to an embedded node.
+	// Configure, if not nil, changes the settings of an embedded node.
 	Configure func(*node.EmbedConfig)
 	// NeedsNoRecords is set for a command that is safe to run without the records of earlier commands.
 	NeedsNoRecords bool
@@ -175,7 +175,7 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	}
 	err = do(s)
 	if s.Embedded() && client.CodeOf(err) == string(errcode.NodeOutdated) {
-		err = cli.WithAdvice(err, "An older version of godwit is using the data folder. Wait for its jobs to finish, or pause them; see 'godwit status'.")
+		err = cli.WithAdvice(err, "An older version of godwit is using the data folder. Wait for its jobs to finish, or pause them with that version.")
 	}
 	if code := errcode.Code(client.CodeOf(err)); s.notFoundAdvice != "" && (code == errcode.NotFound || code == errcode.ID) {
 		err = cli.WithAdvice(err, s.notFoundAdvice)
@@ -183,7 +183,6 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	t.opened = nil
 	err = cmp.Or(s.commit(ctx, err), err)
 	s.Settle(ctx)
-	s.awaitPipes(ctx)
 	return cmp.Or(err, s.leave())
 }
 

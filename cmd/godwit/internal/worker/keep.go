@@ -95,16 +95,14 @@ func (k *worker) run(ctx context.Context) error {
 	k.resumeQueues(ctx)
 	lastBusy := time.Now()
 	for {
-		guests, err := k.session.Guests(ctx)
+		err := k.session.Failure(ctx)
 		if err == nil {
 			err = k.followNew(ctx, &followers)
 		}
 		if err != nil {
 			return err
 		}
-		// Keep running while other commands use this worker's node, because their downloads might otherwise have to
-		// start over.
-		if guests > 0 || len(k.following) > 0 {
+		if len(k.following) > 0 {
 			lastBusy = time.Now()
 		} else if time.Since(lastBusy) >= linger && !k.delivers(ctx) {
 			if retired, err := k.Retire(ctx); retired || err != nil {

@@ -1,0 +1,11 @@
+//go:build !unix
+
+package node
+
+import (
+	"context"
+
+	"godwit/storage/state/recordlog"
+)
+
+func suspendBetweenWrites(context.Context, *recordlog.Log) {}

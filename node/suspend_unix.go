@@ -1,0 +1,36 @@
+//go:build unix
+
+package node
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"godwit/storage/state/recordlog"
+)
+
+// suspendBetweenWrites delays the effect of Ctrl-Z until this process does not hold the lock of the record log, which
+// would block its siblings. It returns when ctx is done.
+func suspendBetweenWrites(ctx context.Context, log *recordlog.Log) {
+	if signal.Ignored(syscall.SIGTSTP) {
+		return
+	}
+	suspended, continued := make(chan os.Signal, 1), make(chan os.Signal, 1)
+	signal.Notify(suspended, syscall.SIGTSTP)
+	defer signal.Stop(suspended)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-suspended:
+		}
+		release := log.HoldWrites()
+		signal.Notify(continued, syscall.SIGCONT)
+		_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP) // cannot fail; Go cannot restore the default action of SIGTSTP
+		<-continued
+		signal.Stop(continued)
+		release()
+	}
+}
