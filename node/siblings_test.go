@@ -121,8 +121,11 @@ func TestCommandControlsTheTransferOfAnother(t *testing.T) {
 	server := newHeldServer(t)
 	all := startCommands(t, 2)
 	owner, other := all[0], all[1]
-	owner.start(t, server.download(t, "a"))
-	running := other.until(t, "a", func(t *pb.Transfer) bool { return t.GetProgress().GetBytesOnWire() > 0 })
+	created := must[*pb.Transfer](t)(owner.Create(t.Context(), server.download(t, "a"), true))
+	// The filter of a list goes by the record, which shows a small download as running only after a second.
+	running := other.until(t, "a", func(t *pb.Transfer) bool {
+		return t.GetProgress().GetBytesOnWire() > 0 && t.GetEtag() != created.GetEtag()
+	})
 	if got := running.GetOwner().GetNode(); got != owner.node.Name() {
 		t.Errorf("the transfer runs on %s, want %s", got, owner.node.Name())
 	}
