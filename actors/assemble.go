@@ -79,7 +79,8 @@ func newSystem(cfg Config) *System {
 	var refresh func(context.Context)
 	s.fresh = &freshRegistry{registry: registry, siblings: cfg.Siblings, turn: make(chan struct{}, 1)}
 	if cfg.Siblings != nil {
-		registry, refresh = s.fresh, s.fresh.refresh
+		registry = s.fresh
+		refresh = s.fresh.refresh
 	}
 	s.router = router.New(router.Config{
 		Node:         cfg.Node,

@@ -414,7 +414,9 @@ func TestSuspendedCommandBlocksOnlyItsOwnJob(t *testing.T) {
 	l.check(same.AwaitStderr(afterBuild(t, waitTimeout), "kill -CONT"))
 	l.check(host.Signal(syscall.SIGCONT))
 	l.release()
-	if first, second := wait(t, host), wait(t, same); first.code != 0 || second.code != 0 {
+	first := wait(t, host)
+	second := wait(t, same)
+	if first.code != 0 || second.code != 0 {
 		t.Errorf("the commands have exited with %d and %d: %s%s", first.code, second.code, first.stderr, second.stderr)
 	}
 	l.awaitQuiet()

@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	// sharedLockPoll is the interval between attempts to take a lock that another process holds briefly.
-	sharedLockPoll = 2 * time.Millisecond
+	// A lock that another process holds briefly is tried every sharedLockPoll, for about sharedLockTimeout.
+	sharedLockTimeout = 5 * time.Second
+	sharedLockPoll    = 2 * time.Millisecond
 	// turnLockTimeout is how long a process may hold the lock of a rate limit before it is taken to be suspended.
 	turnLockTimeout = 100 * time.Millisecond
 )
@@ -53,12 +54,15 @@ func (l *sharedLocks) TryLock(name string) (unlock func()) {
 
 // Lock implements [actors.Siblings].
 func (l *sharedLocks) Lock(ctx context.Context, name string) (unlock func(), err error) {
-	for unlock = l.TryLock(name); unlock == nil && err == nil; {
-		if err = retry.Sleep(ctx, sharedLockPoll); err == nil {
-			unlock = l.TryLock(name)
+	for range sharedLockTimeout / sharedLockPoll {
+		if unlock := l.TryLock(name); unlock != nil {
+			return unlock, nil
+		}
+		if err := retry.Sleep(ctx, sharedLockPoll); err != nil {
+			return nil, err
 		}
 	}
-	return unlock, err
+	return nil, errLocked
 }
 
 // TakeTurn implements [hostgate.Siblings]. The start of the last interval is kept in a file, because it must outlast a

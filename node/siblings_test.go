@@ -120,7 +120,8 @@ func TestCommandControlsTheTransferOfAnother(t *testing.T) {
 	t.Parallel()
 	server := newHeldServer(t)
 	all := startCommands(t, 2)
-	owner, other := all[0], all[1]
+	owner := all[0]
+	other := all[1]
 	created := must[*pb.Transfer](t)(owner.Create(t.Context(), server.download(t, "a"), true))
 	// The filter of a list goes by the record, which shows a small download as running only after a second.
 	running := other.until(t, "a", func(t *pb.Transfer) bool {

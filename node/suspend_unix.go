@@ -17,7 +17,8 @@ func suspendBetweenWrites(ctx context.Context, log *recordlog.Log) {
 	if signal.Ignored(syscall.SIGTSTP) {
 		return
 	}
-	suspended, continued := make(chan os.Signal, 1), make(chan os.Signal, 1)
+	suspended := make(chan os.Signal, 1)
+	continued := make(chan os.Signal, 1)
 	signal.Notify(suspended, syscall.SIGTSTP)
 	defer signal.Stop(suspended)
 	for {

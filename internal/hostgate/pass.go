@@ -177,7 +177,8 @@ func (p *Pass) await(ctx context.Context, followsCheck bool) error {
 
 func (p *Pass) countWaiting(change int) {
 	for _, l := range p.limiters {
-		if l.waiting += change; l.waiting == 0 {
+		l.waiting += change
+		if l.waiting == 0 {
 			l.siblings.stopWaiting()
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sync"
 
+	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/node"
 	pb "godwit/protos/godwit/v1"
@@ -135,7 +136,7 @@ func (h *Handover) Connect(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+		stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = conn.Close() }))
 		_, _ = io.WriteString(conn, "HEAD /readyz HTTP/1.0\r\n\r\n") // the read reports an error
 		answer, _ := io.ReadAll(conn)
 		stop()
@@ -170,7 +171,8 @@ func (h *Handover) await(ctx context.Context) (_ net.Conn, waited bool, _ error)
 		if err := h.ensureWorker(ctx); err != nil {
 			return nil, false, err
 		}
-		if waited = true; retry.Sleep(ctx, pause) != nil {
+		waited = true
+		if retry.Sleep(ctx, pause) != nil {
 			return nil, false, context.Cause(ctx)
 		}
 	}

@@ -17,10 +17,11 @@ func (l *Log) Changes() []string {
 	_ = l.refresh() // reading a record reports the error
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	keys := slices.Collect(maps.Keys(l.changes))
-	if len(keys) > 0 {
-		l.changes = map[string]struct{}{}
+	if len(l.changes) == 0 {
+		return nil
 	}
+	keys := slices.Collect(maps.Keys(l.changes))
+	l.changes = map[string]struct{}{}
 	return keys
 }
 

@@ -10,7 +10,8 @@ import (
 func TestChangesAreThoseOfOtherProcesses(t *testing.T) {
 	for _, compacts := range []bool{false, true} {
 		root := t.TempDir()
-		own, other := openLog(t, root), openLog(t, root)
+		own := openLog(t, root)
+		other := openLog(t, root)
 		create(t, other, "unchanged", "1")
 		deleted := create(t, other, "deleted", "1")
 		wantBody(t, own, "deleted", "1")
@@ -36,7 +37,8 @@ func TestChangesAreThoseOfOtherProcesses(t *testing.T) {
 
 func TestHeldWritesLeaveTheLockToOthers(t *testing.T) {
 	root := t.TempDir()
-	held, other := openLog(t, root), openLog(t, root)
+	held := openLog(t, root)
+	other := openLog(t, root)
 	release := held.HoldWrites()
 	written := make(chan error)
 	go func() {

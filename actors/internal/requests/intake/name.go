@@ -68,9 +68,6 @@ func (in *Intake) checkName(ctx context.Context, spec request.Spec) (*transfer.S
 		spec.Destination.NameInFolder(), other.Spec.ID)
 }
 
-// siblingTimeout limits the wait for a name that another process has locked. That process may be suspended.
-const siblingTimeout = 5 * time.Second
-
 // LockName locks a destination while it is checked and claimed. Without the lock, a small file could be written between
 // another transfer's check and its creation.
 func (in *Intake) LockName(destination string) (unlock func()) {
@@ -84,9 +81,7 @@ func (in *Intake) LockName(destination string) (unlock func()) {
 	}
 	unlockSiblings := func() {}
 	if in.Siblings != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), siblingTimeout)
-		defer cancel()
-		if unlock, err := in.Siblings.Lock(ctx, "name "+destination); err == nil {
+		if unlock, err := in.Siblings.Lock(context.Background(), "name "+destination); err == nil {
 			unlockSiblings = unlock
 		}
 	}

@@ -2,7 +2,6 @@ package router
 
 import (
 	"context"
-	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -27,7 +26,8 @@ type Siblings interface {
 	Runs(node, incarnation string) (runs, known bool)
 	// Changes returns the keys of the records that other processes have written or deleted since the last call.
 	Changes() []string
-	// Lock waits for a lock that excludes the other processes. It fails only if ctx is done.
+	// Lock waits for a lock that excludes the other processes. It fails if ctx is done, or after a few seconds, because
+	// the holder may be suspended.
 	Lock(ctx context.Context, name string) (unlock func(), err error)
 }
 
@@ -103,7 +103,8 @@ func showRecord(kind record.Kind, body []byte, failure *message.Result) *message
 func (rt *Router) readOwner(ctx context.Context, msg message.ForTransfer) (owner *recordpb.Owner, body []byte) {
 	if r, ok := msg.(*message.EntityRequest); ok {
 		if rec, err := rt.cfg.Records.ReadEntity(ctx, r.At); err == nil {
-			owner, body = rec.Envelope.GetOwner(), rec.Body
+			owner = rec.Envelope.GetOwner()
+			body = rec.Body
 		}
 	} else if rec, err := rt.cfg.Records.Read(ctx, msg.TransferID()); err == nil {
 		owner = rec.Envelope.GetOwner()
@@ -135,9 +136,6 @@ func (rt *Router) Live(ctx context.Context, msg message.ForTransfer, stored *mes
 	return stored
 }
 
-// destinationTimeout limits the wait for a sibling that is creating a transfer to the same destination.
-const destinationTimeout = 5 * time.Second
-
 // lockDestination locks the destination that a request would occupy. The registry then checks it against an index that
 // is up to date, and writes the record, before a sibling can do the same.
 func (rt *Router) lockDestination(ctx context.Context, msg message.ForTransfer) (unlock func(), busy *errcode.Error) {
@@ -156,8 +154,6 @@ func (rt *Router) lockDestination(ctx context.Context, msg message.ForTransfer) 
 	if destination == "" {
 		return func() {}, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
-	defer cancel()
 	unlock, err := rt.cfg.Siblings.Lock(ctx, "destination "+destination)
 	if err != nil {
 		return nil, errcode.Invalid(errcode.DestBusy, "destination.url", "another command is starting a transfer to this destination")
@@ -176,7 +172,8 @@ func (rt *Router) releaseLapsed(ctx context.Context, msg message.ForTransfer) bo
 	if unread != nil {
 		return false
 	}
-	state, owner := rec.State(), rec.Envelope.GetOwner()
+	state := rec.State()
+	owner := rec.Envelope.GetOwner()
 	if !state.Dormant() || !state.Err.AwaitsLogin() || owner.GetRole() != recordpb.Owner_COMMAND {
 		return false
 	}
