@@ -103,6 +103,9 @@ func (m *machine) onRecovered(ev Recovered) {
 	// An interrupted sync's batches stopped along with its process, so treat them as already paused.
 	m.batchesPaused = m.Interrupted
 	m.counted = m.tally()
+	if m.keepsWaiting() {
+		m.nextAttempt = m.Outage.SlowedUntil
+	}
 	if m.OnDemand && ev.OtherProcess {
 		m.CancelPreview(m.Updated)
 	}

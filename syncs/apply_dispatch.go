@@ -192,6 +192,7 @@ func (m *machine) onBatchesPolled(reports []BatchReport) {
 		switch {
 		case r.Status != nil && r.Status.Result != nil:
 			m.endBatch(p, *r.Status.Result)
+			m.transferred += r.Status.Transferred
 			problem = cmp.Or(problem, r.Status.Err)
 		case aborting && (missing || broken):
 			m.endBatch(p, p.ref)

@@ -72,6 +72,10 @@ func (m *machine) change(ev Event) *errcode.Error {
 		if !ev.Followed || m.Paused {
 			m.noteInterruption()
 		}
+		if m.Interrupted && !m.Paused && m.keepsWaiting() {
+			m.Interrupted = false
+			break
+		}
 		m.resume(m.unpause)
 	case Cancel:
 		m.dropQueued()

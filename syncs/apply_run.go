@@ -93,6 +93,9 @@ func (m *machine) takeRun() {
 	spec.MaxDelete.SourceChange = m.SourceChange
 	spec.Binding = m.Last().Binding
 	spec.Submission = m.runSubmission()
+	if m.Outage.Wasteful { // quick retries would repeat the data, too
+		spec.Template.Retries = 0
+	}
 	m.Last().restrict(&spec)
 	m.activity.number = m.Last().Number
 	m.activity.spec = &spec

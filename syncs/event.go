@@ -230,6 +230,8 @@ type BatchStatus struct {
 	// Result is nil until the batch finishes. Err is then the error that made it give up, if any.
 	Result *plan.PageRef
 	Err    *errcode.Error
+	// Transferred is the number of bytes that a finished batch transferred, in failed attempts too.
+	Transferred int64
 }
 
 func (Create) event()            {}

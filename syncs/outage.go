@@ -25,6 +25,11 @@ type Outage struct {
 	// InFlight is the value of [Run.InFlight] when progress was last made. It is needed because every attempt at a
 	// large file reports the same bytes again.
 	InFlight int64 `record:"outage_in_flight"`
+	// Wasted is the number of bytes that failed runs transferred, and Wasteful is the verdict of [errcode.IsWasteful] on
+	// the last of them. SlowedUntil is the time of the next attempt after [errcode.SlowDown], and otherwise zero.
+	Wasted      int64     `record:"outage_wasted"`
+	Wasteful    bool      `record:"outage_wasteful"`
+	SlowedUntil time.Time `record:"outage_slowed_until"`
 }
 
 // retryPolicy returns the retry policy for the active run after its quick retries are exhausted.
@@ -51,7 +56,7 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 		return false
 	}
 	since := earliest(m.Outage.Since, m.Now.UTC())
-	streak := errcode.Streak{Failures: request.DefaultRetries, Since: since, Err: err}
+	streak := errcode.Streak{Failures: request.DefaultRetries, Since: since, Err: err, Wasteful: m.countWaste()}
 	step, delay := m.retryPolicy().Next(streak, m.Now, m.Random)
 	if step == errcode.GiveUp {
 		return false
@@ -60,7 +65,29 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 	m.Outage.Since = since
 	m.Outage.Err = err
 	m.nextAttempt = m.Now.Add(delay)
+	m.Outage.SlowedUntil = time.Time{}
+	if step == errcode.SlowDown {
+		m.Outage.SlowedUntil = m.nextAttempt.UTC()
+	}
 	return true
+}
+
+// countWaste adds the bytes of a failed run to the outage, and reports whether two consecutive runs were wasteful. One
+// is not enough: if a server goes down during a run, its files are read again for every quick retry.
+func (m *machine) countWaste() bool {
+	counts := &m.Last().Counts
+	before := m.Outage.Wasteful
+	m.Outage.Wasted += m.transferred
+	m.Outage.Wasteful = errcode.IsWasteful(m.Outage.Wasted, m.transferred, counts.Pending.Bytes+counts.Done[plan.Failed].Bytes)
+	m.transferred = 0
+	return before && m.Outage.Wasteful
+}
+
+// keepsWaiting reports whether a sync that another process left must wait out the rest of a long delay. Otherwise every
+// restart would repeat the data. A delay that is too long shows that the clock was set back.
+func (m *machine) keepsWaiting() bool {
+	rest := m.Outage.SlowedUntil.Sub(m.Now)
+	return m.Outage.Err != nil && 0 < rest && rest <= errcode.WastePause
 }
 
 // isUntouched reports whether a run has produced no results yet, so that none can have been affected by an unreachable
@@ -97,6 +124,7 @@ func (m *machine) repeatAfterOutage(run *Run, cause *errcode.Error) {
 	if run.Status == StatusCanceled || !m.awaitReturn(cause) {
 		m.Outage = Outage{}
 		m.nextAttempt = time.Time{}
+		m.transferred = 0
 		return
 	}
 	m.follow(run, true)
@@ -107,6 +135,7 @@ func (m *machine) repeatAfterOutage(run *Run, cause *errcode.Error) {
 func (m *machine) noteProgress(run *Run) {
 	if run.changedFiles() || run.InFlight > m.Outage.InFlight {
 		m.Outage = Outage{InFlight: run.InFlight}
+		m.transferred = 0
 	}
 }
 
@@ -139,5 +168,9 @@ func (s *State) GivesUpAt(run *Run) time.Time {
 
 // outageReason returns the Reason for a run that is waiting for an outage to end.
 func (s *State) outageReason() string {
-	return fmt.Sprintf("retrying until %s: %s", s.outageDeadline().Format(time.RFC3339), s.Outage.Err.Text())
+	reason := fmt.Sprintf("retrying until %s: %s", s.outageDeadline().Format(time.RFC3339), s.Outage.Err.Text())
+	if !s.Outage.SlowedUntil.IsZero() {
+		reason += errcode.WasteNote
+	}
+	return reason
 }

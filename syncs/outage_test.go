@@ -221,3 +221,38 @@ func TestOnlyRunUnderwayWaitsForRejectedLogin(t *testing.T) {
 	w.pass(10 * time.Minute)
 	w.wantFirstRun("after a new login", syncs.StatusSucceeded, "", 1)
 }
+
+func TestWastefulSyncAfterAnInterruption(t *testing.T) {
+	for name, c := range map[string]struct {
+		events []syncs.Event
+		tries  bool
+	}{
+		"restart":      {[]syncs.Event{syncs.Resume{}}, false},
+		"user resumes": {[]syncs.Event{syncs.Resume{}, syncs.Resume{}}, true},
+		"user runs":    {[]syncs.Event{syncs.RequestRun{}}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := startLongRetryRun(t)
+			w.sync.OnDemand = true
+			w.batchErr = errcode.Errorf(errcode.Reset, "the connection was reset")
+			w.wasted = 1 << 30
+			w.pass(10 * time.Minute)
+			if w.wastes != 2 {
+				t.Fatalf("%d runs have failed, want 2", w.wastes)
+			}
+			w.crash()
+			for _, ev := range c.events {
+				w.apply(ev)
+			}
+			w.pass(10 * time.Minute)
+			if tries := w.wastes > 2; tries != c.tries {
+				t.Errorf("%d runs have failed", w.wastes)
+			}
+			w.batchErr = nil
+			w.pass(retryFor / 4)
+			if run := w.sync.Shown().Last(); run.Status != syncs.StatusSucceeded {
+				t.Errorf("after the delay, the run is %s", run.Status)
+			}
+		})
+	}
+}

@@ -34,6 +34,9 @@ type simulation struct {
 	disks   request.Disks
 	// listingErr ends every plan, batchErr every batch, and fileErr fails every file. Each may be nil.
 	listingErr, batchErr, fileErr *errcode.Error
+	// wasted is the number of bytes that a batch transfers before it ends with batchErr, ten times its size.
+	// wastes counts such batches.
+	wasted, wastes int64
 
 	sync, record syncs.Sync
 	// pending has the effects that have not been executed yet, in order.
@@ -322,6 +325,7 @@ func (w *simulation) plan() {
 		ref := plan.PageRef{Name: "page", Last: fmt.Sprintf("%04d", n), Pages: 1}
 		ref.Counts.Done[plan.Unchanged].Files = 1
 		ref.Counts.Pending.Files = next.copies
+		ref.Counts.Pending.Bytes = w.wasted / 10
 		ref.Counts.Deletable.Files = next.deletions
 		ref.Counts.Done[plan.Unstable].Files = next.unstable
 		ref.Counts.SkippedDeletions = next.keptFiles
@@ -354,6 +358,8 @@ func (w *simulation) work(id string) {
 	switch fault := w.choose(16); {
 	case w.batchErr != nil:
 		b.status.Err = w.batchErr
+		b.status.Transferred = w.wasted
+		w.wastes++
 	case fault == 15:
 		b.status.Err = errcode.Errorf(errcode.SourceMissing, "no source")
 	case b.step == plan.StepDelete:

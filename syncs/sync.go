@@ -32,6 +32,8 @@ type Sync struct {
 	// nextAttempt is the time of the active run's next retry during an [Outage], or zero. It is not persisted, so a
 	// node that takes over retries immediately.
 	nextAttempt time.Time
+	// transferred is the number of bytes that batches transferred since the last failed attempt or progress.
+	transferred int64
 	// idleRun is the number of a run that found nothing to do; see [machine.foundNothing].
 	idleRun int64
 	// plans is the number of planning attempts started so far; see [StartPlan].

@@ -37,6 +37,7 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
 	m.OnWire += c.OnWire
+	m.AttemptBytes += c.OnWire
 	m.skipSleep()
 	before := m.setbacks()
 	err := m.handleAndTrackCrashes(ev)

@@ -101,6 +101,10 @@ func (m *machine) onResume() *errcode.Error {
 	case m.Phase != PhasePaused:
 		m.tryAtOnce()
 		return nil
+	case m.keepsWaiting():
+		m.Pauses = nil
+		m.queue(m.NotBefore)
+		return nil
 	}
 	m.noteWait() // the scheduled start time may have passed during the pause
 	m.Failures = 0

@@ -66,12 +66,14 @@ func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, longRetr
 	}
 	m.noteProgress()
 	m.Outages++
+	wasteful := m.countWaste()
 	if m.FailingSince.IsZero() {
 		m.FailingSince = m.c.Now
 	}
-	streak := errcode.Streak{Failures: m.Outages, Since: m.FailingSince, Err: err}
+	streak := errcode.Streak{Failures: m.Outages, Since: m.FailingSince, Err: err, Wasteful: wasteful}
 	step, delay := m.retryPolicy().Next(streak, m.c.Now, m.c.Random)
 	m.Overdue = m.Overdue || step != errcode.TryAgain
+	m.Slowed = step == errcode.SlowDown
 	return delay, step != errcode.GiveUp
 }
 
@@ -131,4 +133,5 @@ func (m *machine) endOutage() {
 	m.Outages = 0
 	m.FailingSince = time.Time{}
 	m.Overdue = false
+	m.Slowed = false
 }

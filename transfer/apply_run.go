@@ -36,7 +36,9 @@ func (m *machine) onRecovered(ev Recovered) {
 	case ev.Hold && (waits || m.Phase == PhaseRunning || m.Phase == PhaseVerifying):
 		m.addPause(PauseSystemPolicy)
 		m.Phase = PhasePaused
-		m.NotBefore = time.Time{}
+		if !m.keepsWaiting() {
+			m.NotBefore = time.Time{}
+		}
 		m.persist()
 	case waits:
 		// Requeue the transfer, because the previous owner may have dropped its queue position.

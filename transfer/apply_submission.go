@@ -35,6 +35,10 @@ func (m *machine) onRepeated() {
 	if m.Phase == PhasePaused { // a log may have been rotated since the earlier command was interrupted
 		m.forgetSize()
 	}
+	if m.keepsWaiting() { // the user asks for an attempt
+		m.Slowed = false
+		m.persist()
+	}
 	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
 	if mayDestroy && !m.Phase.Terminal() && (m.Delayed || m.Spec.RetryFor > 0) {
 		m.SubmittedAt = m.c.Now

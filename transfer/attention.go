@@ -35,7 +35,7 @@ func (s *State) Problem() *errcode.Error {
 	case s.Phase == PhaseCompleted:
 		return s.AttentionWarning()
 	case s.Overdue && s.Err != nil && !slices.Contains(s.Pauses, PauseApplication) && !s.held():
-		return s.Err
+		return s.waitError()
 	case s.Phase != PhaseFailed && (s.Phase != PhasePaused || !slices.Contains(s.Pauses, PauseRecoverableError)):
 		return nil
 	case s.Err == nil || s.Err.Code == "":

@@ -67,7 +67,8 @@
 //     publishing is retried indefinitely after temporary errors, because the last attempt may have succeeded.
 //   - With --retry-for, errors covered by [errcode.RetryPolicy] are counted separately and fail the transfer only after
 //     lasting that long without progress. It waits in QUEUED, or in COMPLETING without a slot. Once the normal retries
-//     would be exhausted, it needs attention until data flows again. This never shortens the waits above.
+//     would be exhausted, it needs attention until data flows again. This never shortens the waits above. If its
+//     attempts keep moving the same bytes, they are hours apart; see apply_waste.go.
 //   - After an outage, a pause or the exit of its command, a transfer counts as delayed. It then fails rather than
 //     replace or move a file written after it was submitted; see apply_submission.go.
 //

@@ -453,4 +453,6 @@ type Context struct {
 	Node string
 	// OnWire is how many bytes this incarnation received since the last event.
 	OnWire int64
+	// Unsent is set if those bytes were read from a local file, and the attempt has not reached the destination.
+	Unsent bool
 }

@@ -34,7 +34,7 @@ func (a *batchActor) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 			err = large.run(scope, c, syncer)
 		}
 		panics.Raise(err)
-		ended := batch.LargeEnded{Index: e.Index, Entry: large.Entry, Exhausted: large.exhausted, Internal: large.internal}
+		ended := batch.LargeEnded{Index: e.Index, Entry: large.Entry, Exhausted: large.exhausted, Internal: large.internal, Transferred: large.transferred}
 		if err != nil && c.Err() == nil {
 			ended.Err = backend.AsError(err)
 		}
@@ -56,6 +56,8 @@ type largeCopy struct {
 	// internal is set if the copy failed because of a problem inside the cluster, such as an unreachable node, rather
 	// than a problem with the source or the destination.
 	internal bool
+	// transferred is the number of bytes that the transfer moved while it was watched.
+	transferred int64
 }
 
 // run copies the file and sets the entry's outcome, or returns an error that affects the whole sync run. scope is
@@ -101,6 +103,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	var outage *errcode.Error
 	var opened bool
 	earlier := math.MaxInt // outage count from earlier runs
+	earlierBytes := int64(math.MaxInt64)
 	// Validate the new transfer using the backends of the CLI command that is running the sync.
 	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(view *record.View) {
 		s := &view.State
@@ -113,6 +116,8 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		})
 		opened = s.SourceOpened() // reset if the request is rejected
 		earlier = min(earlier, s.Outages)
+		earlierBytes = min(earlierBytes, s.OnWire)
+		c.transferred = s.OnWire - earlierBytes
 		e := batch.Outage(s)
 		if e != nil && (syncer.AwaitsRoom(e) || !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries)) {
 			outage = e

@@ -67,6 +67,7 @@ func encodeStatus(s batch.Status) *recordpb.BatchStatus {
 		Paused:   s.Paused,
 		Failing:  s.Failing,
 		Waited:   s.Delayed,
+		Transferred: s.Transferred,
 		Result:   encodeResult(s.Result),
 		Error:    record.EncodeError(s.Err),
 	}

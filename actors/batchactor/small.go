@@ -63,7 +63,7 @@ func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 		if err == nil || c.Err() != nil {
 			return batch.SmallEnded{Stopped: c.Err() != nil}
 		}
-		return batch.SmallEnded{Err: backend.AsError(err)}
+		return batch.SmallEnded{Err: backend.AsError(err), Unsent: isUnsent(hooks.Outflow)}
 	})
 	a.slot.stop = func() {
 		stop()
@@ -82,6 +82,16 @@ func (a *batchActor) measureOutflow(indexes []int) []outflow.Meter {
 		a.slot.outflow[index] = &meters[i]
 	}
 	return meters
+}
+
+// isUnsent reports whether there are meters, and none of their files has reached the server.
+func isUnsent(meters []outflow.Meter) bool {
+	for i := range meters {
+		if meters[i].Connected() {
+			return false
+		}
+	}
+	return len(meters) > 0
 }
 
 // status returns the batch's status. For local files, progress counts bytes sent rather than bytes read. The exception

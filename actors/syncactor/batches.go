@@ -81,6 +81,7 @@ func (c *Config) askBatch(
 		Paused:   res.GetPaused(),
 		Failing:  res.GetFailing(),
 		Delayed:  res.GetWaited(),
+		Transferred: res.GetTransferred(),
 		Err:      record.DecodeError(res.GetError()),
 	}
 	if res.GetResult() != nil {

@@ -113,6 +113,7 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	now, gaps := t.cfg.Links.Read()
 	c := transfer.Context{Now: now, Gaps: gaps, Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
+	c.Unsent = !t.uploads() && t.state.Spec.Source.Scheme().IsLocal() && !t.run.Outflow.Connected()
 	storedBytes := t.state.Gen.Ledger.Bytes()
 	before := t.state
 	effects, err := t.state.Apply(ev, c)

@@ -9,6 +9,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 
 	"godwit/internal/congestion"
 )
@@ -20,7 +21,12 @@ type Meter struct {
 	// arrived is the total size in bytes of the uploads that have finished successfully.
 	arrived int64
 	open    map[*Flow]struct{}
+	// connected is set by [Flow.Follow] and [Flow.Add].
+	connected atomic.Bool
 }
+
+// Connected reports whether any flow has reached a server.
+func (m *Meter) Connected() bool { return m.connected.Load() }
 
 type meterKey struct{}
 
@@ -93,6 +99,7 @@ func (f *Flow) Follow(conn net.Conn) {
 	}
 	f.meter.mu.Lock()
 	defer f.meter.mu.Unlock()
+	f.meter.connected.Store(true)
 	f.socket = congestion.SocketOf(conn)
 	var ok bool
 	if f.start, ok = bytesSent(f.socket); !ok {
@@ -108,6 +115,7 @@ func (f *Flow) Add(n int64) {
 	}
 	f.meter.mu.Lock()
 	defer f.meter.mu.Unlock()
+	f.meter.connected.Store(true)
 	f.sent += n
 }
 

@@ -75,6 +75,8 @@ type (
 	SmallEnded struct {
 		Stopped bool
 		Err     *errcode.Error
+		// Unsent is true if local files were read, but the attempt did not reach the destination.
+		Unsent bool
 	}
 	// LargeProgress reports how many bytes a CopyLarge has copied and, if it is waiting, the reason.
 	LargeProgress struct {
@@ -95,6 +97,8 @@ type (
 		Err       *errcode.Error
 		Exhausted bool
 		Internal  bool
+		// Transferred is the number of bytes that the transfer moved while it was watched.
+		Transferred int64
 	}
 	// TransfersPaused is the response to PauseTransfers.
 	TransfersPaused struct{}

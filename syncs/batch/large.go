@@ -85,6 +85,7 @@ func (m *machine) onLargeEnded(ev LargeEnded) {
 	f := m.large[ev.Index]
 	f.running = false
 	f.stopping = false
+	m.transferred += ev.Transferred
 	switch {
 	case ev.Entry.Action == plan.NoAction:
 		delete(m.large, ev.Index)

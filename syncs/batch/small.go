@@ -156,6 +156,9 @@ func (m *machine) onSmallDone(ev SmallDone) {
 }
 
 func (m *machine) onSmallEnded(ev SmallEnded) {
+	if !ev.Unsent {
+		m.transferred += m.Read
+	}
 	err := ev.Err
 	if ev.Stopped || err != nil {
 		m.interrupted = true

@@ -54,6 +54,8 @@ type State struct {
 	large map[int]*largeFile
 	// restriction is the reason the node's network links or resources currently block small files, or "".
 	restriction string
+	// transferred counts the bytes of the attempts and transfers that have stopped.
+	transferred int64
 
 	problem    problem
 	checkpoint checkpoint
@@ -145,6 +147,8 @@ type Status struct {
 	// retry.
 	Result *plan.PageRef
 	Err    *errcode.Error
+	// Transferred is the number of bytes that a finished batch transferred, in failed attempts too.
+	Transferred int64
 }
 
 // current returns the path of the first file being copied, or "". Small files are started in order.
@@ -165,7 +169,7 @@ func (s *State) current() string {
 // limits how many bytes of the pending small files are reported as in flight.
 func (s *State) Status(read, sent int64) Status {
 	if s.ended() {
-		return Status{Counts: s.counts, Delayed: s.Spec.Submission.Delayed, Result: s.Result, Err: s.Err}
+		return Status{Counts: s.counts, Delayed: s.Spec.Submission.Delayed, Result: s.Result, Err: s.Err, Transferred: s.transferred}
 	}
 	status := Status{Counts: s.counts, Paused: s.waitsForResume(), Delayed: s.Spec.Submission.Delayed, Err: s.problem.err}
 	if status.Paused {

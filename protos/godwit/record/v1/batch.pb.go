@@ -205,7 +205,9 @@ type BatchStatus struct {
 	// An attempt to copy a file has failed, and the file waits for another.
 	Failing bool `protobuf:"varint,8,opt,name=failing,proto3" json:"failing,omitempty"`
 	// The batch works as one that has waited; see SyncOrder.
-	Waited        bool `protobuf:"varint,60,opt,name=waited,proto3" json:"waited,omitempty"`
+	Waited bool `protobuf:"varint,60,opt,name=waited,proto3" json:"waited,omitempty"`
+	// The bytes that the batch has transferred on its node, in failed attempts too; only if result is set.
+	Transferred   int64 `protobuf:"varint,61,opt,name=transferred,proto3" json:"transferred,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -310,6 +312,13 @@ func (x *BatchStatus) GetWaited() bool {
 	return false
 }
 
+func (x *BatchStatus) GetTransferred() int64 {
+	if x != nil {
+		return x.Transferred
+	}
+	return 0
+}
+
 var File_godwit_record_v1_batch_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_batch_proto_rawDesc = "" +
@@ -330,7 +339,7 @@ const file_godwit_record_v1_batch_proto_rawDesc = "" +
 	"\bfinished\x18\r \x01(\v2\x16.godwit.record.v1.PageR\bfinished\x121\n" +
 	"\x06result\x18\x0f \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\x12-\n" +
 	"\x05error\x18\x10 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
-	"\ttransfers\x18\x11 \x03(\tR\ttransfersJ\x04\b\x12\x10\x13\"\xd2\x02\n" +
+	"\ttransfers\x18\x11 \x03(\tR\ttransfersJ\x04\b\x12\x10\x13\"\xf4\x02\n" +
 	"\vBatchStatus\x120\n" +
 	"\x06counts\x18\x01 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12\x18\n" +
@@ -341,7 +350,8 @@ const file_godwit_record_v1_batch_proto_rawDesc = "" +
 	"\x05error\x18\x06 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x16\n" +
 	"\x06limits\x18\a \x03(\tR\x06limits\x12\x18\n" +
 	"\afailing\x18\b \x01(\bR\afailing\x12\x16\n" +
-	"\x06waited\x18< \x01(\bR\x06waitedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\x06waited\x18< \x01(\bR\x06waited\x12 \n" +
+	"\vtransferred\x18= \x01(\x03R\vtransferredB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_batch_proto_rawDescOnce sync.Once

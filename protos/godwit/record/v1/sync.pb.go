@@ -96,6 +96,11 @@ type Sync struct {
 	OutageSince    *timestamppb.Timestamp `protobuf:"bytes,110,opt,name=outage_since,json=outageSince,proto3" json:"outage_since,omitempty"`
 	OutageError    *Error                 `protobuf:"bytes,111,opt,name=outage_error,json=outageError,proto3" json:"outage_error,omitempty"`
 	OutageInFlight int64                  `protobuf:"varint,112,opt,name=outage_in_flight,json=outageInFlight,proto3" json:"outage_in_flight,omitempty"`
+	// The bytes transferred since the last progress, whether the last run wasted too many, and until when the next run is
+	// put off because of that.
+	OutageWasted      int64                  `protobuf:"varint,115,opt,name=outage_wasted,json=outageWasted,proto3" json:"outage_wasted,omitempty"`
+	OutageWasteful    bool                   `protobuf:"varint,116,opt,name=outage_wasteful,json=outageWasteful,proto3" json:"outage_wasteful,omitempty"`
+	OutageSlowedUntil *timestamppb.Timestamp `protobuf:"bytes,117,opt,name=outage_slowed_until,json=outageSlowedUntil,proto3" json:"outage_slowed_until,omitempty"`
 	// The last run that may proceed in spite of a pause.
 	AllowedRun int64 `protobuf:"varint,130,opt,name=allowed_run,json=allowedRun,proto3" json:"allowed_run,omitempty"`
 	// The unfinished work has made no progress since a failure or an interruption.
@@ -441,6 +446,27 @@ func (x *Sync) GetOutageInFlight() int64 {
 		return x.OutageInFlight
 	}
 	return 0
+}
+
+func (x *Sync) GetOutageWasted() int64 {
+	if x != nil {
+		return x.OutageWasted
+	}
+	return 0
+}
+
+func (x *Sync) GetOutageWasteful() bool {
+	if x != nil {
+		return x.OutageWasteful
+	}
+	return false
+}
+
+func (x *Sync) GetOutageSlowedUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.OutageSlowedUntil
+	}
+	return nil
 }
 
 func (x *Sync) GetAllowedRun() int64 {
@@ -2662,7 +2688,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe2\x10\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfc\x11\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2715,7 +2741,10 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rother_indexes\x18\xf2\x01 \x03(\v2\x1f.godwit.record.v1.SyncDiskIndexR\fotherIndexes\x12=\n" +
 	"\foutage_since\x18n \x01(\v2\x1a.google.protobuf.TimestampR\voutageSince\x12:\n" +
 	"\foutage_error\x18o \x01(\v2\x17.godwit.record.v1.ErrorR\voutageError\x12(\n" +
-	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\x12 \n" +
+	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\x12#\n" +
+	"\routage_wasted\x18s \x01(\x03R\foutageWasted\x12'\n" +
+	"\x0foutage_wasteful\x18t \x01(\bR\x0eoutageWasteful\x12J\n" +
+	"\x13outage_slowed_until\x18u \x01(\v2\x1a.google.protobuf.TimestampR\x11outageSlowedUntil\x12 \n" +
 	"\vallowed_run\x18\x82\x01 \x01(\x03R\n" +
 	"allowedRun\x12\x19\n" +
 	"\astalled\x18\xfa\x01 \x01(\bR\astalled\x122\n" +
@@ -3021,53 +3050,54 @@ var file_godwit_record_v1_sync_proto_depIdxs = []int32{
 	4,  // 19: godwit.record.v1.Sync.other_indexes:type_name -> godwit.record.v1.SyncDiskIndex
 	21, // 20: godwit.record.v1.Sync.outage_since:type_name -> google.protobuf.Timestamp
 	23, // 21: godwit.record.v1.Sync.outage_error:type_name -> godwit.record.v1.Error
-	1,  // 22: godwit.record.v1.Sync.order:type_name -> godwit.record.v1.SyncOrder
-	21, // 23: godwit.record.v1.SyncOrder.time:type_name -> google.protobuf.Timestamp
-	3,  // 24: godwit.record.v1.SyncDisks.source:type_name -> godwit.record.v1.SyncDisk
-	3,  // 25: godwit.record.v1.SyncDisks.destination:type_name -> godwit.record.v1.SyncDisk
-	22, // 26: godwit.record.v1.SyncDiskIndex.index:type_name -> godwit.record.v1.PageRef
-	14, // 27: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
-	7,  // 28: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	22, // 29: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	21, // 30: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	14, // 31: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	10, // 32: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	13, // 33: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	22, // 34: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	22, // 35: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	21, // 36: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	21, // 37: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	15, // 38: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	24, // 39: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	16, // 40: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	23, // 41: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	22, // 42: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	2,  // 43: godwit.record.v1.SyncRun.disks:type_name -> godwit.record.v1.SyncDisks
-	14, // 44: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	21, // 45: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	8,  // 46: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	21, // 47: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	19, // 48: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
-	21, // 49: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
-	23, // 50: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	25, // 51: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	26, // 52: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	20, // 53: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	27, // 54: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	28, // 55: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	9,  // 56: godwit.record.v1.SyncSpec.long_list:type_name -> godwit.record.v1.SyncListRef
-	19, // 57: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
-	1,  // 58: godwit.record.v1.SyncSpec.order:type_name -> godwit.record.v1.SyncOrder
-	10, // 59: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	19, // 60: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
-	2,  // 61: godwit.record.v1.SyncCall.disks:type_name -> godwit.record.v1.SyncDisks
-	22, // 62: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
-	21, // 63: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
-	64, // [64:64] is the sub-list for method output_type
-	64, // [64:64] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	21, // 22: godwit.record.v1.Sync.outage_slowed_until:type_name -> google.protobuf.Timestamp
+	1,  // 23: godwit.record.v1.Sync.order:type_name -> godwit.record.v1.SyncOrder
+	21, // 24: godwit.record.v1.SyncOrder.time:type_name -> google.protobuf.Timestamp
+	3,  // 25: godwit.record.v1.SyncDisks.source:type_name -> godwit.record.v1.SyncDisk
+	3,  // 26: godwit.record.v1.SyncDisks.destination:type_name -> godwit.record.v1.SyncDisk
+	22, // 27: godwit.record.v1.SyncDiskIndex.index:type_name -> godwit.record.v1.PageRef
+	14, // 28: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
+	7,  // 29: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	22, // 30: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	21, // 31: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	14, // 32: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	10, // 33: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	13, // 34: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	22, // 35: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	22, // 36: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	21, // 37: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	21, // 38: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	15, // 39: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	24, // 40: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	16, // 41: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	23, // 42: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	22, // 43: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	2,  // 44: godwit.record.v1.SyncRun.disks:type_name -> godwit.record.v1.SyncDisks
+	14, // 45: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	21, // 46: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	8,  // 47: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	21, // 48: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	19, // 49: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	21, // 50: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
+	23, // 51: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	25, // 52: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	26, // 53: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	20, // 54: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	27, // 55: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	28, // 56: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	9,  // 57: godwit.record.v1.SyncSpec.long_list:type_name -> godwit.record.v1.SyncListRef
+	19, // 58: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	1,  // 59: godwit.record.v1.SyncSpec.order:type_name -> godwit.record.v1.SyncOrder
+	10, // 60: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	19, // 61: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	2,  // 62: godwit.record.v1.SyncCall.disks:type_name -> godwit.record.v1.SyncDisks
+	22, // 63: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	21, // 64: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	65, // [65:65] is the sub-list for method output_type
+	65, // [65:65] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }

@@ -1,0 +1,169 @@
+//go:build integration || race
+
+package systemtest
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/node/config"
+	"godwit/node/nodetest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs/plan"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// breakingServer has one file, f.bin. Until it is repaired, it breaks off downloads and uploads at three quarters.
+type breakingServer struct {
+	content []byte
+	ranges  bool
+	// attempts counts the requests that broke off.
+	attempts atomic.Int64
+	repaired atomic.Bool
+}
+
+func (s *breakingServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	cut := len(s.content) / 4 * 3
+	breaks := !s.repaired.Load()
+	switch {
+	case r.Method == http.MethodPut && breaks:
+		s.attempts.Add(1)
+		_, _ = io.CopyN(io.Discard, r.Body, int64(cut))
+		panic(http.ErrAbortHandler)
+	case r.Method == http.MethodPut, r.Method == http.MethodOptions:
+		_, _ = io.Copy(io.Discard, r.Body)
+	case r.URL.Path == "/":
+		w.Header().Set("Content-Type", "text/html")
+		_, _ = io.WriteString(w, `<html><title>Index of /</title><a href="f.bin">f.bin</a></html>`)
+	case r.URL.Path != "/f.bin":
+		w.WriteHeader(http.StatusNotFound)
+	default:
+		if s.ranges {
+			w.Header().Set("ETag", `"1"`)
+			cut /= 20
+		} else {
+			r.Header.Del("Range")
+		}
+		if breaks && r.Method == http.MethodGet {
+			s.attempts.Add(1)
+			w = &cutWriter{w, cut}
+		}
+		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(s.content))
+	}
+}
+
+// wasteCase is a job that copies the file of a breakingServer.
+type wasteCase struct {
+	size                 int
+	upload, sync, ranges bool
+}
+
+// wasteJob is a running wasteCase.
+type wasteJob struct {
+	server *breakingServer
+	// state returns the status and the attention. resume asks for an attempt.
+	state  func() (string, *pb.Error)
+	resume func()
+}
+
+func (c wasteCase) start(t *testing.T) wasteJob {
+	job := wasteJob{server: &breakingServer{content: bytes.Repeat([]byte{1}, c.size), ranges: c.ranges}}
+	url := nodetest.StartServer(t, job.server).URL
+	local := newAbsentPlace(t, "file")
+	n := clientOfNode(t, startNode(t, config.Config{FileRoots: []string{local.folder}, EgressAllow: []string{"127.0.0.0/8"}}))
+	want := &pb.Transfer{
+		Source:      &pb.Endpoint{Url: url + "/"},
+		Destination: local.end,
+		RetryFor:    durationpb.New(request.BackgroundRetryFor),
+	}
+	if c.upload {
+		local.put("f.bin", job.server.content)
+		want.Source, want.Destination = local.end, &pb.Endpoint{Url: url + "/up/"}
+	}
+	var err error
+	if c.sync {
+		_, err = n.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: &pb.Sync{Name: "s", Template: want, StableFor: durationpb.New(0)}, Run: true})
+		job.state = func() (string, *pb.Error) {
+			m, _ := n.Sync(t.Context(), "s")
+			return m.GetStatus().String(), m.GetAttention()
+		}
+		job.resume = func() { _, _ = n.ResumeSync(t.Context(), "s") }
+	} else {
+		want.Id = "t"
+		want.Source.Url += "f.bin"
+		want.Destination.Url += "f.bin"
+		_, err = n.Create(t.Context(), want, true)
+		job.state = func() (string, *pb.Error) {
+			m, _ := n.Get(t.Context(), "t")
+			return m.GetStatus().String(), m.GetAttention()
+		}
+		job.resume = func() { _, _ = n.Resume(t.Context(), "t") }
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return job
+}
+
+func TestWastedBytesSlowRetriesDown(t *testing.T) {
+	const size = 512 << 10
+	for name, c := range map[string]wasteCase{
+		"download":          {size: size},
+		"upload":            {size: size, upload: true},
+		"sync":              {size: size, sync: true},
+		"sync of an upload": {size: size, sync: true, upload: true},
+		"large file":        {size: plan.LargeFile + 4, sync: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				job := c.start(t)
+				time.Sleep(time.Hour)
+				first := job.server.attempts.Load()
+				time.Sleep(24 * time.Hour)
+				later := job.server.attempts.Load() - first
+				t.Logf("%d attempts in the first hour, and %d in the next day", first, later)
+				if first > 30 || later < 4 || later > 8 {
+					t.Errorf("%d attempts in the first hour, and %d in the next day", first, later)
+				}
+				if status, attention := job.state(); !strings.HasSuffix(attention.GetMessage(), errcode.WasteNote) {
+					t.Errorf("the job is %s, with the attention %v", status, attention)
+				}
+				job.server.repaired.Store(true)
+				job.resume()
+				time.Sleep(time.Minute)
+				if status, attention := job.state(); status != "COMPLETED" {
+					t.Errorf("after a request to resume, the job is %s, with the attention %v", status, attention)
+				}
+			})
+		})
+	}
+}
+
+func TestCheapRetriesAreNotSlowedDown(t *testing.T) {
+	for name, c := range map[string]wasteCase{
+		"tiny download": {size: 60 << 10},
+		"tiny upload":   {size: 60 << 10, upload: true},
+		"tiny sync":     {size: 60 << 10, sync: true},
+		"resumable":     {size: 1 << 20, ranges: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				job := c.start(t)
+				time.Sleep(30 * time.Minute)
+				job.server.repaired.Store(true)
+				time.Sleep(2 * time.Minute)
+				if status, attention := job.state(); status != "COMPLETED" {
+					t.Errorf("the job is %s, with the attention %v", status, attention)
+				}
+			})
+		})
+	}
+}
