@@ -83,8 +83,9 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.MemoryBudget == 0 { // an explicit budget overrides the memory limit check
-		full.Memory = config.OwnMemory()
+	full.Memory = config.OwnMemory()
+	if cfg.MemoryBudget != 0 { // an explicit budget overrides the memory limit check
+		full.Memory = config.Memory{Machine: full.Memory.Available()}
 	}
 	if err := os.MkdirAll(filepath.Join(full.DataDir, seatsFolder), 0o700); err != nil {
 		return nil, &config.Error{

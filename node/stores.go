@@ -22,7 +22,7 @@ func (n *Node) openStores() (err error) {
 	n.state.S3.Dial = n.cfg.Dialer()
 	if budget := n.cfg.Buffers(); budget < n.cfg.MemoryBudget {
 		n.cfg.Logger.Info("memory budget reduced to fit the memory limit", slog.String("from", n.cfg.MemoryBudget.String()),
-			slog.String("to", budget.String()), slog.String("limit", n.cfg.Memory.Limit.String()))
+			slog.String("to", budget.String()), slog.String("limit", n.cfg.Memory.Available().String()))
 	}
 	n.buffers = backend.NewBufferPool(int64(n.cfg.Buffers()))
 	n.buffers.SetLargest(int64(n.cfg.LargestPart()))

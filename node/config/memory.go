@@ -31,6 +31,9 @@ type Memory struct {
 	Limit, Machine ByteSize
 }
 
+// Available returns the memory that the process cannot exceed, or 0 if that is unknown.
+func (m Memory) Available() ByteSize { return cmp.Or(m.Limit, m.Machine) }
+
 // OwnMemory returns the memory available to this process. The first result is cached.
 var OwnMemory = sync.OnceValue(func() Memory {
 	limit, _ := memlimit.FromCgroup() // 0 if there is no limit or the cgroup files are hidden
@@ -57,18 +60,23 @@ func (c *Config) checkMemory() error {
 }
 
 // Buffers returns the memory available for transfer buffers. This is MemoryBudget, reduced if it does not fit in the
-// memory limit. A reduced budget leaves some room for the records of finished transfers.
+// memory limit. A reduced budget leaves some room for the records of finished transfers. The default budget also takes
+// only a fifth of the rest of a small machine, which has other programs and a page cache to hold.
 func (c *Config) Buffers() ByteSize {
-	if c.budgetFits() {
-		return c.MemoryBudget
+	budget := c.MemoryBudget
+	if !c.budgetFits() {
+		budget = ((c.Memory.Limit - BaseMemory) / 4 * 3).inMebibytes()
 	}
-	return max((c.Memory.Limit-BaseMemory)/4*3, MinMemoryBudget).inMebibytes()
+	if c.MemoryBudget == DefaultMemoryBudget && c.Memory.Machine > 0 {
+		budget = min(budget, ((c.Memory.Machine - BaseMemory) / 5).inMebibytes())
+	}
+	return max(budget, MinMemoryBudget)
 }
 
 // LargestPart returns the size of the largest part that can be buffered. A bucket takes only 10,000 parts per object, so
 // a single part may exceed the budget, up to half of the remaining memory.
 func (c *Config) LargestPart() ByteSize {
-	return max(c.MemoryBudget, (cmp.Or(c.Memory.Limit, c.Memory.Machine)-BaseMemory)/2)
+	return max(c.MemoryBudget, (c.Memory.Available()-BaseMemory)/2)
 }
 
 func (b ByteSize) inMebibytes() ByteSize { return b >> 20 << 20 }

@@ -31,13 +31,33 @@ func TestBudgetFitsTheMemoryLimit(t *testing.T) {
 	}
 }
 
+func TestDefaultBudgetFollowsTheMachine(t *testing.T) {
+	for _, tc := range []struct {
+		memory       Memory
+		stated, want ByteSize
+	}{
+		{Memory{Machine: 64 * mib}, 0, 16 * mib},
+		{Memory{Machine: 256 * mib}, 0, 31 * mib},
+		{Memory{Machine: 256 * mib}, 100 * mib, 100 * mib},
+		{Memory{Machine: 512 * mib, Limit: 400 * mib}, 0, 82 * mib},
+		{Memory{Machine: 1380 * mib}, 0, 256 * mib},
+		{Memory{Machine: 65536 * mib}, 0, 256 * mib},
+		{Memory{Machine: 65536 * mib, Limit: 256 * mib}, 0, 117 * mib},
+	} {
+		cfg, err := Config{DataDir: t.TempDir(), MemoryBudget: tc.stated, Memory: tc.memory}.Validate()
+		if got := cfg.Buffers(); got != tc.want || err != nil {
+			t.Errorf("a budget of %s with %+v gives %s, %v; want %s", tc.stated, tc.memory, got, err, tc.want)
+		}
+	}
+}
+
 func TestMaxHistory(t *testing.T) {
 	for memory, want := range map[Memory]ByteSize{
 		{}:                                      math.MaxInt,
 		{Limit: 512 * mib, Machine: 4096 * mib}: 156 * mib / MemoryPerEnded,
 		{Limit: 256 * mib}:                      39 * mib / MemoryPerEnded,
 		{Limit: 356 * mib}:                      minHistory,
-		{Machine: 1024 * mib}:                   334 * mib / MemoryPerEnded,
+		{Machine: 1024 * mib}:                   370 * mib / MemoryPerEnded,
 	} {
 		cfg := Config{MemoryBudget: DefaultMemoryBudget, Memory: memory}
 		if got := cfg.MaxHistory(); got != int(want) {

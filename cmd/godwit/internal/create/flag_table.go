@@ -930,6 +930,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				needs: []condition{withoutServer},
 				usage: "maximum number of files to copy in parallel (default automatic)",
 			},
+			{name: "memory-budget", in: fileCmds | syncCmd, needs: []condition{withoutServer}},
 			{
 				name:  "host-connections",
 				value: &inv.hostLimits.Connections,

@@ -149,8 +149,7 @@ func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 		cmd.Long = v.short + `.
 
 Without --server, the transfers run in the foreground until they finish, unless you pass --detach.`
-		w.target.Role = session.Works
-		w.target.Detach.Add(cmd)
+		w.target.AddWork(cmd)
 	}
 	selection.add(cmd)
 	w.target.Add(cmd)

@@ -9,8 +9,8 @@ import (
 	"godwit/node/config"
 )
 
-// limitHeap makes the garbage collector respect the memory limit of the cgroup, unless GOMEMLIMIT is set. Without
-// that, the heap grows to twice its live size, and the kernel kills a process whose data would fit.
+// limitHeap makes the garbage collector respect the memory of the cgroup or machine, unless GOMEMLIMIT is set.
+// Without that, the heap grows to twice its live size, and the kernel kills a process whose data would fit.
 func limitHeap() {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		runtime.AddCleanup(new(*byte), adjustHeapLimit, config.OwnMemory)
@@ -19,17 +19,17 @@ func limitHeap() {
 
 // adjustHeapLimit sets Go's memory limit now, and again after each collection.
 func adjustHeapLimit(memory func() config.Memory) {
-	if limit := memory().Limit; limit > 0 {
+	if limit := memory().Available(); limit > 0 {
 		debug.SetMemoryLimit(heapLimit(int64(limit), liveMemory()))
 		runtime.AddCleanup(new(*byte), adjustHeapLimit, memory)
 	}
 }
 
-// heapLimit returns the Go memory limit for a cgroup limit. It reserves 10% for the program's code and the kernel. The
+// heapLimit returns the Go memory limit for the available memory. It reserves 10% for the program's code and the kernel. The
 // result stays above the live memory, because the collector would otherwise run continuously.
-func heapLimit(cgroup, live int64) int64 {
+func heapLimit(available, live int64) int64 {
 	const minGarbage = 8 << 20
-	return max(cgroup-cgroup/10, live+max(live/16, minGarbage))
+	return max(available-available/10, live+max(live/16, minGarbage))
 }
 
 // liveMemory returns the part of Go's memory that the last collection could not free, in bytes.

@@ -179,6 +179,7 @@ func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 		DataDir: dataDir,
 		Version: a.Version,
 		Slots:   int(t.Slots),
+		MemoryBudget: t.memoryBudget,
 		Logger:  cli.NewLogger(a.Stderr, t.logLevel),
 		SSH:     node.UserSSH(a.Lookup),
 		Netrc:   login.NetrcPath(a),

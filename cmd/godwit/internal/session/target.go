@@ -36,6 +36,8 @@ type Target struct {
 	logLevel string
 	// Slots is the number of this command's files that an embedded node copies concurrently. Zero means automatic.
 	Slots int32
+	// memoryBudget limits the buffers of an embedded node. Zero means automatic.
+	memoryBudget cli.Bytes
 	// Cookies, if not nil, are passed to an embedded node.
 	Cookies *login.Cookies
 	// Role and Detach control how the command handles background jobs. Quiet suppresses messages about them.
@@ -56,6 +58,13 @@ type Target struct {
 func (t *Target) Add(cmd *cobra.Command) {
 	t.AddServers(cmd)
 	t.AddDataDir(cmd)
+}
+
+// AddWork marks the command as one that runs jobs, and registers the flags of such commands.
+func (t *Target) AddWork(cmd *cobra.Command) {
+	t.Role = Works
+	t.Detach.Add(cmd)
+	cmd.Flags().Var(&t.memoryBudget, "memory-budget", "memory for transfer buffers when not using --server (default 256M, or less on a small machine)")
 }
 
 // AddDataDir registers only the data folder flags, for commands that never use a server.

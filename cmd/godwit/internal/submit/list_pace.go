@@ -1,7 +1,6 @@
 package submit
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -32,7 +31,7 @@ const serverMemory = 8 << 30
 
 // isPaced reports whether to create transfers gradually to save memory. It returns an error if the list is too long to queue.
 func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool, error) {
-	memory := cmp.Or(own.Limit, own.Machine)
+	memory := own.Available()
 	if !embedded {
 		memory = serverMemory
 	}

@@ -64,8 +64,7 @@ func (r *Runner) Detached() bool { return r.Target.Detach.On }
 // AddFlags registers the flags that control where transfers run and how the command waits for them.
 func (r *Runner) AddFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	r.Target.Role = session.Works
-	r.Target.Detach.Add(cmd)
+	r.Target.AddWork(cmd)
 	fs.Var(cli.TimeoutValue(&r.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
 	r.Target.Add(cmd)
 	r.Quiet.Add(fs)
