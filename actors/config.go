@@ -69,6 +69,8 @@ type Config struct {
 	Siblings Siblings
 	// Identity tells which jobs the credentials of this process are meant for. It is nil if the node is a service.
 	Identity ends.Identity
+	// slowCheckpoint is as in [transfer.Traits].
+	slowCheckpoint time.Duration
 	// lease is set by Start.
 	lease backend.Lease
 	// memory divides the buffer pool among the jobs that copy small files.
@@ -142,7 +144,7 @@ type Config struct {
 	RouteTimeout, CallTimeout time.Duration
 	// LeaseRenewal is the interval between lease renewals (default 2 s). LeaseTimeout is how long renewals may fail
 	// before the node suspends its transfers (default 5 s). Other nodes may revoke the lease after 1.5 times
-	// LeaseTimeout.
+	// LeaseTimeout. With OnDemand, the defaults are 12 s and 15 s.
 	LeaseRenewal, LeaseTimeout time.Duration
 	// TaskActions are the functions that background tasks need.
 	TaskActions TaskActions
@@ -271,6 +273,12 @@ func (c Config) withDefaults() (Config, error) {
 }
 
 func (c *Config) setTimes() {
+	// Each write flushes the disk. A command can write rarely, because no peer waits to take over or to share a download.
+	if c.OnDemand {
+		c.slowCheckpoint = 15 * time.Second
+		c.LeaseRenewal = cmp.Or(c.LeaseRenewal, 12*time.Second)
+		c.LeaseTimeout = cmp.Or(c.LeaseTimeout, 15*time.Second)
+	}
 	c.LeaseRenewal = cmp.Or(c.LeaseRenewal, 2*time.Second)
 	c.LeaseTimeout = cmp.Or(c.LeaseTimeout, 5*time.Second)
 	c.RebalanceGrace = cmp.Or(c.RebalanceGrace, 6*time.Second)

@@ -573,13 +573,22 @@ func (m *machine) onLingered() {
 	}
 }
 
+// CheckpointBytes is the progress that is worth flushing a partial file for. The file has its own journal, so only a
+// power failure can lose its bytes.
+const CheckpointBytes = 4 << 20
+
 // checkpointDue reports whether progress must be saved. Hash state and a stream's parts are stored only in the record,
 // so the record must not fall far behind.
 func (m *machine) checkpointDue() bool {
-	if m.c.Now.Sub(m.Persisted) >= m.Traits.Checkpoint {
+	unrecorded := m.Gen.Ledger.Bytes() - m.PersistedBytes
+	interval := m.Traits.Checkpoint
+	if m.Traits.ReadBack && m.PersistedBytes > 0 && unrecorded < CheckpointBytes {
+		interval = max(interval, m.Traits.SlowCheckpoint)
+	}
+	if m.c.Now.Sub(m.Persisted) >= interval {
 		return true
 	}
-	return (m.HashesOnTheFly() || m.Traits.InOrder) && m.Gen.Ledger.Bytes()-m.PersistedBytes >= maxRefetch
+	return (m.HashesOnTheFly() || m.Traits.InOrder) && unrecorded >= maxRefetch
 }
 
 func (m *machine) onEnded(ev Ended) {

@@ -75,6 +75,7 @@ func fullState(d request.Direction) transfer.State {
 	s.Announcing = false
 	s.Persisted = time.Time{}
 	s.PersistedBytes = 0
+	s.AttemptBytes = 0
 	s.Gen.Found = false
 	s.Gen.Adopted = false
 	s.Delivery = nil

@@ -123,6 +123,7 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 	switch ev.(type) {
 	case transfer.Begun, transfer.PartsFound:
 		t.io.partsKnown = true
+		t.io.flushed = 0
 	}
 	t.observe(ctx, ev, &before, storedBytes)
 	t.queueEffects(effects)

@@ -1,12 +1,16 @@
 package transferactor_test
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/systemtest"
 	"godwit/storage/backend"
+	"godwit/storage/storagetest"
+	"godwit/internal/faulttest"
 )
 
 // TestStalledDownloadSurvivesKill stores two parts at once, after which the source sends nothing.
@@ -27,4 +31,41 @@ func TestStalledDownloadSurvivesKill(t *testing.T) {
 			c.Errorf("the source has sent %d bytes, want %d", got, want)
 		}
 	})
+}
+
+// TestCheckpointsFollowTheBytesAtRisk counts what a command writes in the first minute of a download.
+func TestCheckpointsFollowTheBytesAtRisk(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		rate                         int64
+		flushes, minWrites, maxWrites int64
+	}{
+		"32 KiB/s":  {rate: 32 << 10, flushes: 1, minWrites: 8, maxWrites: 14},
+		"512 KiB/s": {rate: 512 << 10, flushes: 8, minWrites: 12, maxWrites: 18},
+	} {
+		t.Run(name, func(t *testing.T) {
+			systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
+				var flushes, writes atomic.Int64
+				b.Hook = faulttest.Optional(t, func(call storagetest.Call) storagetest.Fault {
+					switch call.Op {
+					case storagetest.OpSync:
+						flushes.Add(1)
+					case storagetest.OpCreate, storagetest.OpSwap:
+						writes.Add(1)
+					}
+					return storagetest.Fault{}
+				})
+				b.Config = func(c *actors.Config) { c.OnDemand = true }
+				b.Source = actorstest.NewSource(t, 70*c.rate)
+				b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: c.rate} }
+				sys := b.Node()
+				b.Create(sys, b.Spec("t", systemtest.OneConnection), true)
+				systemtest.Settle(time.Minute)
+				if n := writes.Load(); flushes.Load() != c.flushes || n < c.minWrites || n > c.maxWrites {
+					b.Errorf("the file was flushed %d times, and %d records were written", flushes.Load(), n)
+				}
+				b.Completed(sys, "t")
+			})
+		})
+	}
 }

@@ -33,9 +33,10 @@ type Config struct {
 	// OnDemand keeps transfers from an earlier incarnation paused until a user resumes them.
 	OnDemand bool
 	// Checkpoint is the minimum interval between progress writes, regardless of the destination.
-	Checkpoint time.Duration
-	Records    *record.Store
-	Stores     ends.Stores
+	// SlowCheckpoint is as in [transfer.Traits].
+	Checkpoint, SlowCheckpoint time.Duration
+	Records                    *record.Store
+	Stores                     ends.Stores
 	// Memory is the memory budget for small files.
 	Memory *admission.Memory
 	// Render encodes a transfer in its API form, for use in its webhook event.

@@ -34,6 +34,8 @@ type ioState struct {
 	// partsKnown is set once this actor has created the multipart upload or listed its parts. Until then the parts must
 	// not be flushed to disk, because some of those listed in the record may have been lost in a power failure.
 	partsKnown bool
+	// flushed is the number of stored bytes at the last flush since then.
+	flushed int64
 	// overdueRun is the last run that exceeded the maximum time, or nil. It is atomic because a timer sets it.
 	overdueRun atomic.Pointer[fetch.Run]
 }

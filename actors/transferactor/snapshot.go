@@ -127,6 +127,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	t.buffer.preferredPut = t.state.Traits.MaxPut
 	t.state.Traits.MaxPut = t.maxPut()
 	t.state.Traits.Checkpoint = max(t.state.Traits.Checkpoint, t.cfg.Checkpoint)
+	t.state.Traits.SlowCheckpoint = t.cfg.SlowCheckpoint
 	t.stored.epoch = t.stored.rec.Envelope.Epoch
 	mine := t.cfg.Self.Holds(msg.rec.Envelope)
 	if !mine {
@@ -204,6 +205,11 @@ func (t *transferActor) syncParts(ctx actor.Context) func(context.Context) {
 	if !t.io.partsKnown || !resumesAfterReboot || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
 		return func(context.Context) {}
 	}
+	stored := t.state.Gen.Ledger.Bytes()
+	if t.onlyProgressed() && t.io.flushed > 0 && stored-t.io.flushed < transfer.CheckpointBytes {
+		return func(context.Context) {} // after a reboot, the store verifies the parts that were not flushed
+	}
+	t.io.flushed = stored
 	store := t.store()
 	report := t.Reporter(ctx)
 	return func(c context.Context) {

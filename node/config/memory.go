@@ -65,12 +65,12 @@ func (c *Config) checkMemory() error {
 func (c *Config) Buffers() ByteSize {
 	budget := c.MemoryBudget
 	if !c.budgetFits() {
-		budget = ((c.Memory.Limit - BaseMemory) / 4 * 3).inMebibytes()
+		budget = max((c.Memory.Limit-BaseMemory)/4*3, MinMemoryBudget).inMebibytes()
 	}
 	if c.MemoryBudget == DefaultMemoryBudget && c.Memory.Machine > 0 {
-		budget = min(budget, ((c.Memory.Machine - BaseMemory) / 5).inMebibytes())
+		budget = min(budget, max((c.Memory.Machine-BaseMemory)/5, MinMemoryBudget).inMebibytes())
 	}
-	return max(budget, MinMemoryBudget)
+	return budget
 }
 
 // LargestPart returns the size of the largest part that can be buffered. A bucket takes only 10,000 parts per object, so

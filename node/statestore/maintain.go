@@ -22,8 +22,8 @@ import (
 )
 
 // leaseWatch is how long leases are watched before a state store counts as unused. It is longer
-// than the 15 s after which other nodes consider a lease expired.
-const leaseWatch = 16 * time.Second
+// than the 15 s after which other nodes consider a lease expired, and after which an idle command notices a woken lease.
+const leaseWatch = 18 * time.Second
 
 // withRecords opens the configured state store, calls use, and closes it. A local store must already exist unless make
 // is set.

@@ -75,7 +75,7 @@ func (s *source) readLeader(ctx context.Context, leader string) bool {
 
 // isStuck reports whether a leader has made no progress for a long time.
 func (s *source) isStuck(v *leaderState) bool {
-	limit := stuckTimeout
+	limit := stuckTimeout + s.cfg.SlowCheckpoint
 	if v != nil {
 		limit = max(limit, stuckCheckpoints*max(v.store.Limits().Checkpoint, s.cfg.Checkpoint))
 	}

@@ -29,7 +29,8 @@ type SharingConfig struct {
 	Records *record.Store
 	Stores  ends.Stores
 	// Checkpoint is the minimum interval between progress writes to a transfer's record, regardless of its destination.
-	Checkpoint time.Duration
+	// SlowCheckpoint is the interval for a slow download to a file, or 0.
+	Checkpoint, SlowCheckpoint time.Duration
 }
 
 // maxBuffers is the maximum number of transfers that copy from a leader concurrently.

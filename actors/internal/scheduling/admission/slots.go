@@ -384,9 +384,10 @@ func (s *slots) onTick(ctx actor.Context) {
 	s.admit(ctx)
 }
 
-// scheduleTick sets the timer for onTick. No timer is set on an idle standalone node.
+// scheduleTick sets the timer for onTick. Jobs that wait for a retry have their own timer and leave the node idle. No
+// timer is set on an idle standalone node.
 func (s *slots) scheduleTick(ctx actor.Context) {
-	switch busy := len(s.scheduler.running)+len(s.scheduler.queuedIn) > 0; {
+	switch busy := len(s.scheduler.running) > 0 || len(s.scheduler.byID) > s.scheduler.delayed.Len(); {
 	case s.tickSoon:
 	case busy || s.balancer.active(time.Now()):
 		stop(&s.tick)

@@ -215,6 +215,9 @@ func (g *Guard) try(ctx context.Context) (changed <-chan struct{}, err error) {
 	// See TestLateLeaseSuspends.
 	if g.changed == nil {
 		g.changed = make(chan struct{})
+		if g.isLate() {
+			g.onWake() // the holder's timer does not notice a suspend
+		}
 	}
 	return g.changed, errLate
 }

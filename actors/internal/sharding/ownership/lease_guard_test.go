@@ -40,11 +40,16 @@ func TestLateLeaseSuspends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &Guard{Limit: time.Minute}
 		work := WithIncarnation(t.Context(), "1")
+		wakes := 0
+		g.start("1", func() { wakes++ })
 		first := instantNow()
 		g.allow(first, "1")
 		time.Sleep(g.Limit)
 		result := checkLater(work, g)
 		external := checkLater(t.Context(), g)
+		if wakes != 1 {
+			t.Errorf("%d renewals were requested, want 1", wakes)
+		}
 		time.Sleep(time.Hour)
 		g.allow(first, "1") // a renewal whose response took an hour
 		synctest.Wait()

@@ -305,9 +305,10 @@ func (h *holder) setNoStore(impaired bool) {
 	h.setImpaired(SetImpaired{Impairment: placement.NoStore, Impaired: impaired})
 }
 
-// onWoken renews an idle lease, because an action is waiting for the renewal.
+// onWoken renews an idle or late lease, because an action is waiting for the renewal.
 func (h *holder) onWoken(ctx actor.Context) {
 	if h.scope.Err() != nil || !h.next.GetIdle() {
+		h.onTick(ctx)
 		return
 	}
 	h.endRenewal()
