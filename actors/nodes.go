@@ -63,9 +63,9 @@ func (s *System) announce(t *Topology) {
 func (s *System) wakePaused() { s.actors.Registry.Send(&message.LinksChanged{}) }
 
 // clockJumped makes all jobs check their dates again. The circuit breakers come first, or they would delay the jobs anew.
-func (s *System) clockJumped() {
-	s.actors.Slots.Send(clock.Jumped{})
-	s.actors.Registry.Send(clock.Jumped{})
+func (s *System) clockJumped(msg clock.Jumped) {
+	s.actors.Slots.Send(msg)
+	s.actors.Registry.Send(msg)
 }
 
 // Alive returns once this node's actors respond, whether or not the node can reach the state store or other nodes.

@@ -196,6 +196,9 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 	if r.foreground { // services use the network links from their configuration instead
 		n.links.Metered = n.metered.Metered
 	}
+	if cfg.Host == nil {
+		n.links.Networks = network.LocalNetworks
+	}
 	n.traces = telemetry.OpenTraces(cfg.Name, cfg.Version, cfg.Logger)
 	for _, open := range []func() error{n.openSecrets, n.openTeams, n.openStores, n.openSource, n.openIdentity, n.openTaskActions, n.openAudit, n.openAPI} {
 		if err := open(); err != nil {

@@ -71,7 +71,7 @@ func (m *machine) handle(ev Event) *errcode.Error {
 	case Tick:
 		m.alarm = time.Time{}
 	case ClockJumped:
-		m.onClockJumped()
+		m.onClockJumped(ev)
 	case Forgotten:
 		m.Sync = Sync{Name: m.Name, OnDemand: m.OnDemand, plans: m.plans, alarm: m.alarm}
 	case PagePlanned:

@@ -28,10 +28,10 @@ func (m *machine) skipSleep() {
 	}
 }
 
-func (m *machine) onClockJumped() {
+func (m *machine) onClockJumped(ev ClockJumped) {
 	m.alarm = time.Time{}
 	m.NextRun = m.NextRun.Round(0) // an interval is measured on the calendar
-	if errcode.EndsOnWaking(m.nextAttempt, m.Now) {
+	if errcode.EndsOnWaking(m.nextAttempt, m.Now, ev.NewNetwork) {
 		m.nextAttempt = time.Time{}
 	}
 }

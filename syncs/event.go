@@ -88,8 +88,8 @@ type (
 	Recovered struct{ OtherProcess, ByCommand bool }
 	// Tick is the timer event requested by [Wake].
 	Tick struct{}
-	// ClockJumped reports that the wall clock was set, or that the machine woke up.
-	ClockJumped struct{}
+	// ClockJumped reports that the wall clock was set, or that the machine woke up or joined another network.
+	ClockJumped struct{ NewNetwork bool }
 	// Forgotten reports that the record was deleted.
 	Forgotten struct{}
 	// PagePlanned reports that the planner stored a page.

@@ -229,6 +229,8 @@ func TestWastefulSyncAfterAnInterruption(t *testing.T) {
 	}{
 		"restart":      {[]syncs.Event{syncs.Resume{}}, false},
 		"user resumes": {[]syncs.Event{syncs.Resume{}, syncs.Resume{}}, true},
+		"sleep":        {[]syncs.Event{syncs.Resume{}, syncs.ClockJumped{}}, false},
+		"new network":  {[]syncs.Event{syncs.Resume{}, syncs.ClockJumped{NewNetwork: true}}, true},
 		"user runs":    {[]syncs.Event{syncs.RequestRun{}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -60,16 +60,16 @@ func updateRecord(m *recordpb.Batch, r *batch.Record) {
 
 func encodeStatus(s batch.Status) *recordpb.BatchStatus {
 	return &recordpb.BatchStatus{
-		Counts:   pages.CountsProto(s.Counts),
-		InFlight: s.InFlight,
-		Current:  chars.EscapeInvalid(s.Current),
-		Reason:   chars.EscapeInvalid(s.Reason),
-		Paused:   s.Paused,
-		Failing:  s.Failing,
-		Waited:   s.Delayed,
+		Counts:      pages.CountsProto(s.Counts),
+		InFlight:    s.InFlight,
+		Current:     chars.EscapeInvalid(s.Current),
+		Reason:      chars.EscapeInvalid(s.Reason),
+		Paused:      s.Paused,
+		Failing:     s.Failing,
+		Waited:      s.Delayed,
 		Transferred: s.Transferred,
-		Result:   encodeResult(s.Result),
-		Error:    record.EncodeError(s.Err),
+		Result:      encodeResult(s.Result),
+		Error:       record.EncodeError(s.Err),
 	}
 }
 

@@ -16,7 +16,7 @@ func (s *shard) onClockJumped(ctx actor.Context, msg clock.Jumped) {
 	s.onLinksChanged(ctx)
 	now := s.cfg.Links.Now()
 	for _, t := range s.transfers {
-		if t.entry.WantsSlot && t.isUsable() && errcode.EndsOnWaking(t.entry.NotBefore(), now) {
+		if t.entry.WantsSlot && t.isUsable() && errcode.EndsOnWaking(t.entry.NotBefore(), now, msg.NewNetwork) {
 			t.edit().SetNotBefore(time.Now()) // a zero time would bypass the circuit breaker
 			s.proceed(ctx, t)
 		}

@@ -261,7 +261,7 @@ func (a *syncActor) OnResult(ctx actor.Context, msg any) {
 		a.report(msg)
 	case clock.Jumped:
 		if !a.lists.reading { // otherwise Recovered follows
-			a.report(syncs.ClockJumped{})
+			a.report(syncs.ClockJumped(msg))
 		}
 	case listsRead:
 		a.onListsRead(ctx, msg)

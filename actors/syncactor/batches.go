@@ -74,15 +74,15 @@ func (c *Config) askBatch(
 		return nil, nil
 	}
 	status := &syncs.BatchStatus{
-		Counts:   pages.CountsOf(res.GetCounts()),
-		InFlight: res.GetInFlight(),
-		Current:  res.GetCurrent(),
-		Reason:   res.GetReason(),
-		Paused:   res.GetPaused(),
-		Failing:  res.GetFailing(),
-		Delayed:  res.GetWaited(),
+		Counts:      pages.CountsOf(res.GetCounts()),
+		InFlight:    res.GetInFlight(),
+		Current:     res.GetCurrent(),
+		Reason:      res.GetReason(),
+		Paused:      res.GetPaused(),
+		Failing:     res.GetFailing(),
+		Delayed:     res.GetWaited(),
 		Transferred: res.GetTransferred(),
-		Err:      record.DecodeError(res.GetError()),
+		Err:         record.DecodeError(res.GetError()),
 	}
 	if res.GetResult() != nil {
 		status.Result = new(pages.RefOf(res.GetResult()))

@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"net/netip"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -134,6 +135,50 @@ func TestRecordFromUnsetClockIsKept(t *testing.T) {
 				if _, err := sys.Get(b.Context(), "a"); (err == nil) != kept {
 					b.Errorf("the clock was behind by %s: got %v, want kept: %t", behind, err, kept)
 				}
+			})
+		})
+	}
+}
+
+func TestWastefulTransferTriesOnAnotherNetwork(t *testing.T) {
+	t.Parallel()
+	home := []netip.Prefix{netip.MustParsePrefix("192.0.2.1/32")}
+	office := []netip.Prefix{netip.MustParsePrefix("198.51.100.1/32")}
+	for name, c := range map[string]struct {
+		network []netip.Prefix
+		want    transfer.Phase
+	}{
+		"same":  {home, transfer.PhaseQueued},
+		"other": {office, transfer.PhaseCompleted},
+	} {
+		t.Run(name, func(t *testing.T) {
+			InBubble(t, 1, func(b *Bubble) {
+				var network atomic.Value
+				network.Store(home)
+				b.Config = func(c *actors.Config) {
+					RareRenewals(c)
+					c.Links = actors.NewLinks()
+					c.Links.Networks = func() []netip.Prefix { return network.Load().([]netip.Prefix) }
+				}
+				step := b.WithClock()
+				b.Source = actorstest.NewSource(t, 256<<10)
+				var repaired atomic.Bool
+				b.Source.Script = func(int, backend.Request) actorstest.Answer {
+					if repaired.Load() {
+						return actorstest.Answer{}
+					}
+					return actorstest.Answer{NoRanges: true, Cut: 192 << 10}
+				}
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", func(s *request.Spec) { s.RetryFor = request.BackgroundRetryFor }), true)
+				Settle(30 * time.Minute)
+				repaired.Store(true)
+				network.Store([]netip.Prefix{})
+				Settle(time.Minute)
+				step(time.Minute)
+				network.Store(c.network)
+				Settle(time.Minute)
+				b.Want(sys, "a", c.want)
 			})
 		})
 	}

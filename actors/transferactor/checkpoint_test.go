@@ -8,9 +8,9 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
-	"godwit/internal/faulttest"
 )
 
 // TestStalledDownloadSurvivesKill stores two parts at once, after which the source sends nothing.
@@ -37,7 +37,7 @@ func TestStalledDownloadSurvivesKill(t *testing.T) {
 func TestCheckpointsFollowTheBytesAtRisk(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		rate                         int64
+		rate                          int64
 		flushes, minWrites, maxWrites int64
 	}{
 		"32 KiB/s":  {rate: 32 << 10, flushes: 1, minWrites: 8, maxWrites: 14},

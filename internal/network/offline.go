@@ -123,3 +123,15 @@ func isLinkDown(local net.IP) bool {
 		return slices.ContainsFunc(addrs, isLocal)
 	})
 }
+
+// LocalNetworks identifies the networks that this machine is on by its addresses. It uses only the prefix of an IPv6
+// address, because the rest changes daily.
+func LocalNetworks() (all []netip.Prefix) {
+	addrs, _ := net.InterfaceAddrs()
+	for _, a := range addrs {
+		if own, _ := netip.ParsePrefix(a.String()); own.Addr().IsGlobalUnicast() {
+			all = append(all, netip.PrefixFrom(own.Addr(), min(own.Addr().BitLen(), 64)).Masked())
+		}
+	}
+	return all
+}

@@ -12,7 +12,10 @@ import (
 )
 
 // Jumped is the message that tells actors to check their dates again. Their timers notice neither sleep nor a step.
-type Jumped struct{}
+type Jumped struct {
+	// NewNetwork is set if the machine joined another network, which is reason enough to send the message.
+	NewNetwork bool
+}
 
 // Gap is a range of wall clock time during which a process did not run. From is zero for the time before its start.
 type Gap struct{ From, To time.Time }

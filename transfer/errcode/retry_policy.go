@@ -96,9 +96,10 @@ func LongestPause(away time.Duration) time.Duration {
 }
 
 // EndsOnWaking reports whether a job that waits until retryAt tries at once after the wall clock jumped. A longer delay
-// than that of an outage has another cause, which sleep does not remove.
-func EndsOnWaking(retryAt, now time.Time) bool {
-	return !retryAt.IsZero() && retryAt.Round(0).Sub(now) <= LaterPause
+// than that of an outage has another cause, which sleep does not remove, but another network may.
+func EndsOnWaking(retryAt, now time.Time, newNetwork bool) bool {
+	rest := retryAt.Round(0).Sub(now)
+	return !retryAt.IsZero() && (rest <= LaterPause || (newNetwork && rest <= WastePause))
 }
 
 // usualTime returns the expected total delay for the given number of retries with the regular backoff.

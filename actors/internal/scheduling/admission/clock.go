@@ -2,6 +2,8 @@ package admission
 
 import (
 	"context"
+	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,6 +23,8 @@ const (
 type Clock struct {
 	// Now returns the wall clock time. Tests may replace it before the clock is used.
 	Now func() time.Time
+	// Networks, if not nil, returns the networks that the machine is on.
+	Networks func() []netip.Prefix
 
 	mu sync.Mutex
 	// wall and monotonic are the last reading. The monotonic clock stops during sleep, and cannot be set.
@@ -50,12 +54,22 @@ func (c *Clock) Read() (time.Time, clock.Gaps) {
 	return now, c.gaps
 }
 
-// Watch calls jumped after each jump of the wall clock, until ctx is done.
-func (c *Clock) Watch(ctx context.Context, jumped func()) {
+// Watch calls jumped after each jump of the wall clock and each change of network, until ctx is done. Reconnecting to
+// the same network is no change.
+func (c *Clock) Watch(ctx context.Context, jumped func(clock.Jumped)) {
+	var known []netip.Prefix
+	isNew := func(network netip.Prefix) bool { return !slices.Contains(known, network) }
 	for {
+		var msg clock.Jumped
+		if c.Networks != nil {
+			if now := c.Networks(); slices.ContainsFunc(now, isNew) {
+				msg.NewNetwork = known != nil
+				known = now
+			}
+		}
 		c.Read()
-		if c.jumped.Swap(false) {
-			jumped()
+		if c.jumped.Swap(false) || msg.NewNetwork {
+			jumped(msg)
 		}
 		if retry.Sleep(ctx, clockInterval) != nil {
 			return

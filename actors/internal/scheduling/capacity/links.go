@@ -12,6 +12,7 @@ import (
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
 	"godwit/transfer/request"
@@ -35,7 +36,7 @@ type Links struct {
 
 // Start enforces the link limits until Stop is called. It calls changed when transfers waiting for a link may be able
 // to run, jumped after the wall clock jumped, and fail if the node cannot continue.
-func (l *Links) Start(changed, jumped func(), fail func(error)) {
+func (l *Links) Start(changed func(), jumped func(clock.Jumped), fail func(error)) {
 	l.Limits.Notify(changed)
 	if !l.Alone {
 		l.Limits.Share(admission.LinkSharing{Nodes: l.Router.Serving, Ask: l.requestBandwidth})

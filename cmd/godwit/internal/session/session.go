@@ -176,14 +176,14 @@ type onlyWriter struct{ io.Writer }
 // embedConfig returns the settings for a node on a data folder.
 func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 	cfg := node.EmbedConfig{
-		DataDir: dataDir,
-		Version: a.Version,
-		Slots:   int(t.Slots),
+		DataDir:      dataDir,
+		Version:      a.Version,
+		Slots:        int(t.Slots),
 		MemoryBudget: t.memoryBudget,
-		Logger:  cli.NewLogger(a.Stderr, t.logLevel),
-		SSH:     node.UserSSH(a.Lookup),
-		Netrc:   login.NetrcPath(a),
-		Cookies: t.Cookies.ForNode(),
+		Logger:       cli.NewLogger(a.Stderr, t.logLevel),
+		SSH:          node.UserSSH(a.Lookup),
+		Netrc:        login.NetrcPath(a),
+		Cookies:      t.Cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
 			// Ignore the netrc default entry, which should be used only for hosts that the user named explicitly.
 			return strings.Cut(login.ReadNetrc(a).Login(host, false), ":")
