@@ -39,7 +39,14 @@ type lastSeen struct {
 
 	mu    sync.Mutex
 	facts storeFacts
+	// local is set if the state store is a folder. leaseSaved is when a renewal last caused a save.
+	local      bool
+	leaseSaved time.Time
 }
+
+// localLeaseInterval is how often lease renewals are saved if the state store is a folder. Such a store is rolled back
+// only by restoring a backup, and a sync that polls a folder would otherwise write the file twice per run.
+const localLeaseInterval = 10 * time.Minute
 
 func newLastSeen(folder string) *lastSeen {
 	return &lastSeen{folder: folder, changed: make(chan struct{}, 1)}
@@ -71,10 +78,14 @@ func (l *lastSeen) get() storeFacts {
 }
 
 func (l *lastSeen) setLease(lease actors.LeasePosition) {
-	l.update(func() {
-		l.facts.Lease = lease
-		l.facts.Renewed = time.Now()
-	})
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.local || lease.Epoch != l.facts.Lease.Epoch || time.Since(l.leaseSaved) >= localLeaseInterval {
+		l.leaseSaved = time.Now()
+		wake(l.changed)
+	}
+	l.facts.Lease = lease
+	l.facts.Renewed = time.Now()
 }
 
 func (l *lastSeen) setRevoked(revoked []record.Fingerprint) {

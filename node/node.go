@@ -532,6 +532,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	if !n.role.foreground {
 		cfg.Scopes = n.scopes
+		n.lastSeen.local = !cfg.StoreOverNetwork
 		cfg.OnRenewed = n.lastSeen.setLease
 		cfg.CheckpointFiles = checkpointFolder(filepath.Join(n.cfg.DataDir, checkpointsName))
 		if err := n.checkLeaseHolders(ctx, clusterID); err != nil {

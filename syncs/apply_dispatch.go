@@ -477,6 +477,8 @@ func (m *machine) endRound() {
 		m.onDispatched()
 	case d.named, d.again, len(d.window) == 0 && remaining:
 		a.due = m.Now
+	case len(d.window) == 0 && a.planning.reason != "": // there is no batch to poll while the listing waits for a retry
+		a.due = earliest(a.planning.retryAt, m.Now.Add(maxPlanDelay))
 	default:
 		a.due = m.Now.Add(pollInterval)
 	}

@@ -25,10 +25,11 @@ import (
 )
 
 // The polling interval for a watched sync grows from firstSyncPoll to lastSyncPoll. Starting low ensures that a short
-// run on another node is reported as soon as it finishes.
+// run on another node is reported as soon as it finishes. While the run waits, the interval grows to waitingSyncPoll.
 const (
-	firstSyncPoll = 5 * time.Millisecond
-	lastSyncPoll  = 100 * time.Millisecond
+	firstSyncPoll   = 5 * time.Millisecond
+	lastSyncPoll    = 100 * time.Millisecond
+	waitingSyncPoll = 5 * time.Second
 )
 
 // Syncs manages syncs. Its errors are like those of [Engine]; an unknown name returns sync.not_found.
@@ -311,7 +312,7 @@ func (s syncService) WatchSync(ctx context.Context, req *pb.WatchSyncRequest, st
 func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, send func(*pb.Sync) error) error {
 	var last *pb.Sync
 	number := int64(req.GetRun())
-	for pause := firstSyncPoll; ; pause = min(pause*5/4, lastSyncPoll) {
+	for pause := firstSyncPoll; ; pause = min(pause*5/4, waitingSyncPoll) {
 		ended := s.syncs.NextEnd()
 		state, err := s.get(ctx, req.GetName())
 		if err != nil {
@@ -319,7 +320,12 @@ func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, se
 		}
 		state.Inherited = syncs.Concerns{} // report only this run's result, not concerns from earlier runs
 		run := state.Numbered(number)
-		if m := s.detailed(ctx, state, run); !proto.Equal(m, last) {
+		m := s.detailed(ctx, state, run)
+		changed := !proto.Equal(m, last)
+		if waits := state.Outage.Err != nil || (!changed && m.GetReason() != ""); !waits {
+			pause = min(pause, lastSyncPoll)
+		}
+		if changed {
 			if err := send(m); err != nil {
 				return err
 			}

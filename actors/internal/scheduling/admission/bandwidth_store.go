@@ -41,7 +41,9 @@ func (l *Links) SyncAccounts(ctx context.Context, store LinkStore, log *slog.Log
 			log.WarnContext(ctx, "failed to update network link budgets, will retry", slog.Any("error", err))
 			wait = retryDelay
 		}
-		timer.Reset(wait)
+		if now := l.current.Load(); now != nil && len(now.byName) > 0 { // otherwise Set requests the next update
+			timer.Reset(wait)
+		}
 	}
 }
 

@@ -22,9 +22,10 @@ import (
 )
 
 const (
-	// poll is how often a worker checks for newly submitted background jobs. The jobs themselves start immediately,
-	// without waiting for the next poll.
-	poll = 200 * time.Millisecond
+	// A worker checks for newly submitted background jobs every minPoll, and slows down to maxPoll while its jobs stay the
+	// same. The jobs themselves start immediately, without waiting for the next poll.
+	minPoll = 200 * time.Millisecond
+	maxPoll = 5 * time.Second
 	// linger is how long an idle worker keeps running, so that consecutive commands in a script can share it.
 	linger = time.Second
 	// retryDelay is how long a worker waits before retrying a ticket after an error.
@@ -90,10 +91,9 @@ func (k *worker) run(ctx context.Context) error {
 	defer followers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	tick := time.NewTicker(poll)
-	defer tick.Stop()
 	k.resumeQueues(ctx)
 	lastBusy := time.Now()
+	pause, followed := minPoll, 0
 	for {
 		err := k.session.Failure(ctx)
 		if err == nil {
@@ -109,8 +109,17 @@ func (k *worker) run(ctx context.Context) error {
 				return err
 			}
 		}
+		pause = min(pause*3/2, maxPoll)
+		if len(k.following) != followed || followed == 0 {
+			pause = minPoll
+		}
+		followed = len(k.following)
 		select {
-		case <-tick.C:
+		case <-time.After(pause):
+		case name := <-k.done:
+			k.done <- name                // for collect; there is room for every ticket
+			_ = retry.Sleep(ctx, minPoll) // lets other tickets finish too
+			lastBusy = time.Now()
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
