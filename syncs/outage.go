@@ -76,9 +76,12 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 // is not enough: if a server goes down during a run, its files are read again for every quick retry.
 func (m *machine) countWaste() bool {
 	counts := &m.Last().Counts
+	// A listing may have no sizes, so also estimate one: a run tries its failed files twice, with retries each time.
+	attempts := 2 * int64(m.activity.spec.Template.Retries+1)
+	size := max(counts.Pending.Bytes+counts.Done[plan.Failed].Bytes, m.transferred/attempts)
 	before := m.Outage.Wasteful
 	m.Outage.Wasted += m.transferred
-	m.Outage.Wasteful = errcode.IsWasteful(m.Outage.Wasted, m.transferred, counts.Pending.Bytes+counts.Done[plan.Failed].Bytes)
+	m.Outage.Wasteful = errcode.IsWasteful(m.Outage.Wasted, m.transferred, size)
 	m.transferred = 0
 	return before && m.Outage.Wasteful
 }

@@ -38,7 +38,7 @@
 //
 // # Running jobs
 //
-// The worker polls for tickets five times per second. It resumes their transfers and sync runs, except those paused by
+// The worker polls for tickets, less often while they stay the same. It resumes their transfers and sync runs, except those paused by
 // the user, and restarts jobs that failed because the network was unreachable. Once all jobs in a ticket are finished
 // or paused, one of the following happens:
 //

@@ -16,6 +16,7 @@ import (
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -25,6 +26,8 @@ import (
 type breakingServer struct {
 	content []byte
 	ranges  bool
+	// bucket, if not nil, answers all requests that do not break off.
+	bucket http.Handler
 	// attempts counts the requests that broke off.
 	attempts atomic.Int64
 	repaired atomic.Bool
@@ -34,10 +37,12 @@ func (s *breakingServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	cut := len(s.content) / 4 * 3
 	breaks := !s.repaired.Load()
 	switch {
-	case r.Method == http.MethodPut && breaks:
+	case r.Method == http.MethodPut && breaks && r.ContentLength > int64(cut):
 		s.attempts.Add(1)
 		_, _ = io.CopyN(io.Discard, r.Body, int64(cut))
 		panic(http.ErrAbortHandler)
+	case s.bucket != nil:
+		s.bucket.ServeHTTP(w, r)
 	case r.Method == http.MethodPut, r.Method == http.MethodOptions:
 		_, _ = io.Copy(io.Discard, r.Body)
 	case r.URL.Path == "/":
@@ -53,8 +58,13 @@ func (s *breakingServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			r.Header.Del("Range")
 		}
 		if breaks && r.Method == http.MethodGet {
-			s.attempts.Add(1)
-			w = &cutWriter{w, cut}
+			cutter := &cutWriter{w, cut}
+			w = cutter
+			defer func() {
+				if cutter.left < 0 { // a request that only asks for the size ends earlier
+					s.attempts.Add(1)
+				}
+			}()
 		}
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(s.content))
 	}
@@ -76,6 +86,9 @@ type wasteJob struct {
 
 func (c wasteCase) start(t *testing.T) wasteJob {
 	job := wasteJob{server: &breakingServer{content: bytes.Repeat([]byte{1}, c.size), ranges: c.ranges}}
+	if c.upload && c.sync {
+		job.server.bucket = s3test.NewServer(t)
+	}
 	url := nodetest.StartServer(t, job.server).URL
 	local := newAbsentPlace(t, "file")
 	n := clientOfNode(t, startNode(t, config.Config{FileRoots: []string{local.folder}, EgressAllow: []string{"127.0.0.0/8"}}))
@@ -86,7 +99,11 @@ func (c wasteCase) start(t *testing.T) wasteJob {
 	}
 	if c.upload {
 		local.put("f.bin", job.server.content)
-		want.Source, want.Destination = local.end, &pb.Endpoint{Url: url + "/up/"}
+		want.Source = local.end
+		want.Destination = &pb.Endpoint{Url: url + "/up/"}
+	}
+	if c.upload && c.sync {
+		want.Destination = &pb.Endpoint{Url: "s3://bucket/", S3: &pb.S3Settings{Endpoint: url}}
 	}
 	var err error
 	if c.sync {
@@ -127,11 +144,11 @@ func TestWastedBytesSlowRetriesDown(t *testing.T) {
 				job := c.start(t)
 				time.Sleep(time.Hour)
 				first := job.server.attempts.Load()
-				time.Sleep(24 * time.Hour)
+				time.Sleep(errcode.WastePause)
 				later := job.server.attempts.Load() - first
-				t.Logf("%d attempts in the first hour, and %d in the next day", first, later)
-				if first > 30 || later < 4 || later > 8 {
-					t.Errorf("%d attempts in the first hour, and %d in the next day", first, later)
+				t.Logf("%d attempts in the first hour, and %d in the next six", first, later)
+				if first > 30 || later < 1 || later > 2 { // a run of a sync tries its failed files twice
+					t.Error("the retries were not slowed down")
 				}
 				if status, attention := job.state(); !strings.HasSuffix(attention.GetMessage(), errcode.WasteNote) {
 					t.Errorf("the job is %s, with the attention %v", status, attention)

@@ -157,6 +157,9 @@ func (h *holder) Receive(ctx actor.Context) {
 	case *actor.Started:
 		h.onStarted(ctx)
 	case *actor.Stopping, *actor.Restarting:
+		if h.timer != nil {
+			h.timer.Stop()
+		}
 		h.cfg.Guard.fence()
 		h.scope.Stop()
 	case *tick:

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -87,6 +88,8 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 			k.Stop()
 		}
 	}()
+	const longestPause = 2 * time.Second
+	pause := minPoll
 	for first := true; ; first = false {
 		// After the first iteration, skip jobs that were stopped or are waiting for credentials, because restarting
 		// them would not help.
@@ -109,7 +112,8 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 			return reportRest(ctx, a, folder)
 		}
 		workers = slices.DeleteFunc(workers, func(k *background.Process) bool { return !k.Running() && k.Err() == nil })
-		if retry.Sleep(ctx, poll) != nil {
+		pause = min(pause*9/8, longestPause)
+		if retry.Sleep(ctx, pause) != nil {
 			return context.Cause(ctx)
 		}
 	}

@@ -93,7 +93,8 @@ func (k *worker) run(ctx context.Context) error {
 	defer cancel()
 	k.resumeQueues(ctx)
 	lastBusy := time.Now()
-	pause, followed := minPoll, 0
+	pause := minPoll
+	followed := 0
 	for {
 		err := k.session.Failure(ctx)
 		if err == nil {
