@@ -146,6 +146,10 @@ func TestWastedBytesSlowRetriesDown(t *testing.T) {
 				first := job.server.attempts.Load()
 				time.Sleep(errcode.WastePause)
 				later := job.server.attempts.Load() - first
+				if job.server.bucket != nil { // the backend sends each request up to four times
+					first /= 4
+					later /= 4
+				}
 				t.Logf("%d attempts in the first hour, and %d in the next six", first, later)
 				if first > 30 || later < 1 || later > 2 { // a run of a sync tries its failed files twice
 					t.Error("the retries were not slowed down")
