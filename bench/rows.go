@@ -27,8 +27,10 @@ type row struct {
 
 // rows returns the speed scenario's benchmarks in report order.
 func rows() []row {
-	return slices.Concat(fileRows(), pipeRows(), batchRows(), unevenRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows(), databaseRows(),
-		argumentRows(), delayRows())
+	return slices.Concat(
+		fileRows(), pipeRows(), batchRows(), unevenRows(), treeRows(), moveRows(), listRows(),
+		cloudRows(), pageRows(), sizingRows(), databaseRows(), argumentRows(), delayRows(),
+	)
 }
 
 func rowNames() []string {
