@@ -116,7 +116,10 @@ func (m *machine) onRecovered(ev Recovered) {
 func (m *machine) checkInterruption() {
 	active := m.Active()
 	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)
-	m.Interrupted = m.Interrupted && (m.OnDemand || unfinished || (m.Queued && m.QueuedScope.Requested))
+	requested := m.Queued && m.QueuedScope.Requested
+	if !m.OnDemand && !unfinished && !requested {
+		m.Interrupted = false
+	}
 }
 
 func (m *machine) advance() {

@@ -234,7 +234,7 @@ func (m *machine) asksForPreview(ev Create) bool {
 		return false
 	}
 	copies := !m.Spec.DryRun
-	scheduled := ev.Spec.Every != 0 || ev.Spec.Cron != ""
+	scheduled := ev.Spec.HasSchedule()
 	return copies || (ev.Run && !scheduled)
 }
 

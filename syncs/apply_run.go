@@ -22,7 +22,10 @@ const (
 
 // startQueued begins the queued run if nothing blocks it, and reports whether it did.
 func (m *machine) startQueued() bool {
-	if !m.Queued || m.waits() || m.Active() != nil || m.activity != nil || m.wanted() != noActivity {
+	if !m.Queued || m.waits() {
+		return false
+	}
+	if busy := m.Active() != nil || m.activity != nil || m.wanted() != noActivity; busy {
 		return false
 	}
 	run := Run{

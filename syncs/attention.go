@@ -36,7 +36,7 @@ func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
 	switch {
 	case stopped && run.Err != nil:
 		return run.Err
-	case s.Paused && (stopped || s.Spec.Every != 0 || s.Spec.Cron != ""):
+	case s.Paused && (stopped || s.Spec.HasSchedule()):
 		return errcode.Errorf(errcode.WorkPaused, "the sync is paused")
 	case stopped:
 		return errcode.Errorf(errcode.WorkInterrupted, "the command was interrupted")
@@ -85,7 +85,8 @@ func (s *State) concernsBefore(run *Run) (c Concerns) {
 	// Keep the warning after a run of a move or feed that delivered nothing, or the next poll of the source would clear
 	// it within seconds. Also keep it when a run is repeated because of a stale listing, since some warnings, such as
 	// an empty destination, arise only in the first run.
-	if warning := s.Inherited.Warning; (outlasts || s.isIdle(run) || run.isRelisting()) && warning != nil && !slices.Contains(s.Acknowledged.Warnings, string(warning.Code)) {
+	keepsWarning := outlasts || s.isIdle(run) || run.isRelisting()
+	if warning := s.Inherited.Warning; keepsWarning && warning != nil && !slices.Contains(s.Acknowledged.Warnings, string(warning.Code)) {
 		c.Warning = warning
 	}
 	return c
@@ -178,7 +179,9 @@ func (m *machine) acknowledge(ev Acknowledge) {
 	var seen []*errcode.Error
 	// The last run can be acknowledged only after its notifications have been created, because until then users cannot
 	// see its result.
-	if last := m.Last(); last != nil && last.Status.Ended() && !m.Work.Announce && (ev.Run == 0 || ev.Run == last.Number) {
+	last := m.Last()
+	announced := last != nil && last.Status.Ended() && !m.Work.Announce
+	if announced && (ev.Run == 0 || ev.Run == last.Number) {
 		seen = m.attentionWarnings(last)
 		last.Acknowledged = m.Now.UTC()
 		// A user who acknowledges a failure was not asked about extra files. But with --ignore-errors, runs may always

@@ -76,7 +76,7 @@ func (m *machine) stillNeeded(disks request.Disks) request.Disks {
 // releaseDisks lets a scheduled sync's run restart on whichever disks are mounted, provided that it has no results yet.
 // Otherwise it would keep waiting for its original disk and block the next scheduled run, which would accept any disk.
 func (m *machine) releaseDisks() {
-	scheduled := m.Spec.Every != 0 || m.Spec.Cron != ""
+	scheduled := m.Spec.HasSchedule()
 	if run := m.Last(); scheduled && run.isUntouched() {
 		run.Disks = request.Disks{}
 	}

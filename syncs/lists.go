@@ -53,6 +53,8 @@ func (s *State) listHolders() ([]*plan.Spec, []*Scope) {
 
 // AwaitsRequest reports whether the sync is idle and only a request can start another run.
 func (s *Sync) AwaitsRequest() bool {
-	scheduled := s.Spec.Every != 0 || s.Spec.Cron != ""
-	return !scheduled && s.Active() == nil && !s.Queued && !s.Previewing() && !s.Work.Announce
+	if s.Spec.HasSchedule() || s.Queued {
+		return false
+	}
+	return s.Active() == nil && !s.Previewing() && !s.Work.Announce
 }

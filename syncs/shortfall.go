@@ -24,8 +24,9 @@ func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	// them, so check it too.
 	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[plan.Ignored].Files+vanished+uncopyable
 	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < spec.ListedPaths()
+	foundAny := hasFiles || uncopyable != 0 || mayHaveFolders
 	switch {
-	case missing > 0 && missing == vanished && !hasFiles && uncopyable == 0 && !mayHaveFolders:
+	case missing > 0 && missing == vanished && !foundAny:
 		return NoListedPath
 	case missing > 0:
 		return fmt.Sprintf("the source is missing %d of the paths in --files-from (a folder must end in a slash); "+

@@ -112,7 +112,8 @@ func (m *machine) unpause() {
 func (s *Sync) silenceDue() time.Time {
 	bystander := s.OnDemand && s.wanted() != runActivity
 	deferred := s.deferredSilence.Equal(s.SilentFrom()) && s.defersSilenceEvent()
-	if s.Expectation.Reported || s.reportingSilence || s.Work.Removing || bystander || deferred {
+	switch {
+	case s.Expectation.Reported, s.reportingSilence, s.Work.Removing, bystander, deferred:
 		return time.Time{}
 	}
 	return s.SilentFrom()

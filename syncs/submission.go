@@ -11,7 +11,7 @@ import (
 // runs have no such limit, because each counts as a new request. Neither do approved runs, because an approval covers
 // exactly the deletions in the report.
 func (m *machine) runSubmission() plan.Submission {
-	scheduled := !m.OnDemand && (m.Spec.Every != 0 || m.Spec.Cron != "")
+	scheduled := !m.OnDemand && m.Spec.HasSchedule()
 	if scheduled || m.Work.Approved || m.Last().DryRun {
 		return plan.Submission{}
 	}

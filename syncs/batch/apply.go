@@ -205,7 +205,8 @@ func (m *machine) advance() {
 	}
 	ending := m.Canceled || m.problem.givenUp
 	complete := m.entries != nil && m.remaining() == 0 && !m.small.running()
-	if m.deleting || m.leaving || ending || complete || m.waitsForResume() {
+	switch {
+	case m.deleting, m.leaving, ending, complete, m.waitsForResume():
 		smallStopped := m.stopSmall()
 		largeStopped := m.stopLarge()
 		if !smallStopped || !largeStopped {

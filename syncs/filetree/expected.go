@@ -89,7 +89,8 @@ func (e *Expected) checkSize(f *File) error {
 	if size := max(f.Size, f.ReportedSize); f.growing && !encoded && f.Size >= 0 && size < listed.Size {
 		return errcode.Shrunk(listed.Size, size)
 	}
-	if !e.From.Scheme.OverHTTP() || encoded || listed.Size < 0 || got.Size < 0 || listed.Size == got.Size {
+	otherSize := listed.Size >= 0 && got.Size >= 0 && listed.Size != got.Size
+	if !e.From.Scheme.OverHTTP() || encoded || !otherSize {
 		return nil
 	}
 	if got.ETag == listed.ETag && (got.ModTime.IsZero() || listed.SameTime(got)) {

@@ -121,7 +121,10 @@ func (f *Filter) ListsFolders() bool {
 
 // Restricts reports whether any of the filter's fields is set.
 func (f *Filter) Restricts() bool {
-	return len(f.Include)+len(f.Exclude)+len(f.Files) > 0 || f.MinSize > 0 || f.MaxSize > 0 || f.MinAge > 0 || f.MaxAge > 0
+	byPath := len(f.Include)+len(f.Exclude)+len(f.Files) > 0
+	bySize := f.MinSize > 0 || f.MaxSize > 0
+	byAge := f.MinAge > 0 || f.MaxAge > 0
+	return byPath || bySize || byAge
 }
 
 // Matches reports whether the patterns select the path of a file.
@@ -162,11 +165,15 @@ func (f *Filter) NeedsVersion(v *content.Version) bool {
 
 // SelectsVersion reports whether v is within the size and age limits. An unknown size or time passes.
 func (f *Filter) SelectsVersion(v *content.Version, now time.Time) bool {
-	if v.Size >= 0 && (v.Size < f.MinSize || (f.MaxSize > 0 && v.Size > f.MaxSize)) {
+	tooSmall := v.Size >= 0 && v.Size < f.MinSize
+	tooLarge := f.MaxSize > 0 && v.Size > f.MaxSize
+	if tooSmall || tooLarge {
 		return false
 	}
 	age := now.Sub(v.ModTime)
-	return v.ModTime.IsZero() || ((f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge))
+	oldEnough := f.MinAge == 0 || age >= f.MinAge
+	newEnough := f.MaxAge == 0 || age <= f.MaxAge
+	return v.ModTime.IsZero() || (oldEnough && newEnough)
 }
 
 // WithinLimits reports whether a file is within the size and age limits, and whether its metadata is precise enough to

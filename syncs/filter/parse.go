@@ -302,7 +302,8 @@ func cutToken(text string, startsName bool) (t token, rest string, err error) {
 func cutChar(text string) (c rune, rest string, err error) {
 	text, escaped := strings.CutPrefix(text, `\`)
 	c, width := utf8.DecodeRuneInString(text)
-	if escaped && (text == "" || unicode.IsLetter(c) || unicode.IsDigit(c) || c == '_') {
+	inWord := unicode.IsLetter(c) || unicode.IsDigit(c) || c == '_'
+	if escaped && (text == "" || inWord) {
 		return 0, "", errors.New(`has an invalid backslash escape; separate folders with /, use [0-9] for \d, and \\ for a literal backslash`)
 	}
 	return c, text[width:], nil

@@ -17,7 +17,10 @@ func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only 
 		return c.Changes() > 0 || (active && c.Done[plan.Unstable].Files > 0)
 	}
 	return s.report(ctx, run, only, Query{After: after, Where: hasChanges}, func(e *plan.Entry) bool {
-		return (after == "" || e.Path > after) && (e.ChangedIn(run.Number) || (active && e.Outcome == plan.Unstable))
+		if after != "" && e.Path <= after {
+			return false
+		}
+		return e.ChangedIn(run.Number) || (active && e.Outcome == plan.Unstable)
 	})
 }
 

@@ -25,7 +25,9 @@ func (b *Binding) SharesPages(o *Binding) bool {
 
 // ShowsLoss reports whether the planned action would overwrite or delete a file.
 func (e *Entry) ShowsLoss() bool {
-	return e.Removed || e.Action == Delete || (e.Action == Copy && e.Destination != nil)
+	deletes := e.Removed || e.Action == Delete
+	overwrites := e.Action == Copy && e.Destination != nil
+	return deletes || overwrites
 }
 
 // Previewed maps paths to the actions that the user reviewed in a dry run. A nil map allows all actions.

@@ -76,7 +76,8 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 		return Held, fmt.Sprintf("%s would be deleted, more than the limit of %d", CountedFiles(n), *limit.Files)
 	case limit.Percent != nil && percent > *limit.Percent:
 		return Held, fmt.Sprintf("%d of %s would be deleted, more than the limit of %g %%", n, CountedFiles(listed.Destination), *limit.Percent)
-	case limit.Files == nil && limit.Percent == nil && n > fewDeletions && percent > defaultMaxPercent:
+	case limit.Files != nil, limit.Percent != nil: // the user's limit replaces the default
+	case n > fewDeletions && percent > defaultMaxPercent:
 		return Held, fmt.Sprintf("%d of %d files would be deleted, more than %d %%", n, listed.Destination, defaultMaxPercent)
 	}
 	return Proceed, ""

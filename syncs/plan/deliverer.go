@@ -18,7 +18,8 @@ func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, pla
 	if !from.known || !to.known || !d.attempted(p.rules, last) || last.Source.Kind != content.Regular {
 		return last, false
 	}
-	if (from.version != nil && !last.MayHaveWritten(to.version)) || p.rules.Excludes(last.Path, from.version) || p.rules.CheckPath(last.Path) != nil {
+	notWritten := from.version != nil && !last.MayHaveWritten(to.version)
+	if notWritten || p.rules.Excludes(last.Path, from.version) || p.rules.CheckPath(last.Path) != nil {
 		return last, false
 	}
 	e, _ := p.rules.carryOver(last)
@@ -61,7 +62,10 @@ func (r *Rules) mustCopyRewritten() bool {
 
 func (e *Entry) hasSyncedSource() bool {
 	was := e.Synced
-	return was != nil && !was.Superseded && (was.Source.Same(e.Source) || was.Source.SameListing(e.Source))
+	if was == nil || was.Superseded {
+		return false
+	}
+	return was.Source.Same(e.Source) || was.Source.SameListing(e.Source)
 }
 
 func (e *Entry) hasSyncedDestination() bool {

@@ -205,7 +205,10 @@ func (r *Release) decideCopy(d *fileSet) {
 	// Remember that the marker's files were copied. If copying the marker fails, later runs no longer see the moved
 	// files and would otherwise skip it, leaving the recipient waiting. See syncactor's
 	// TestDoneFileOutlastsInterruptions, case "full at READY".
-	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.completedEarlier)
+	awaitsMarker := d.movedEarlier && !d.completedEarlier
+	if e.Synced != nil || d.files&fileArrived != 0 || awaitsMarker {
+		e.FilesDelivered = true
+	}
 	switch {
 	case d.files&fileNotCopied != 0:
 		// One of the files failed to copy or was written after the folder was listed. Copying the marker file would tell the recipient

@@ -161,7 +161,12 @@ func (e *Entry) hasOutcome() bool { return e.Action == NoAction || e.IsRemoving(
 // Blocked reports whether e failed because of a conflicting destination file, such as a folder with the same
 // name or a name that differs only in case.
 func (e *Entry) Blocked() bool {
-	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.InTheWay
+	return e.hasFailure() && e.Err.Reason == errcode.InTheWay
+}
+
+// hasFailure reports whether e has ended in a failure, which is in e.Err.
+func (e *Entry) hasFailure() bool {
+	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil
 }
 
 // destinationDiffered reports whether the destination file was ever found to differ from the source and was left in place.

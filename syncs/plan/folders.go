@@ -63,8 +63,10 @@ func (p *planner) takeFolders(path string) (source, destination folder, found bo
 func (p *planner) planFolder(path string, source, destination folder, copied bool) {
 	deletes := p.rules.Delete != ""
 	// Deleting the last file of a folder also removes the folder.
-	lacks := source.empty && (!destination.exists || (deletes && !destination.empty))
-	outdated := source.missing && destination.empty && (p.rules.Delete == DeleteAll || (deletes && copied))
+	mayBeEmptied := deletes && !destination.empty
+	lacks := source.empty && (!destination.exists || mayBeEmptied)
+	deletable := p.rules.Delete == DeleteAll || (deletes && copied)
+	outdated := source.missing && destination.empty && deletable
 	if lacks || outdated {
 		p.at.Findings.FoldersDiffer = true
 	}

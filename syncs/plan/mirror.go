@@ -72,12 +72,14 @@ func (e *Entry) reopen(action Action, source, destination *content.Version, was 
 func (r *Rules) decideUntracked(e *Entry) {
 	s := e.Source
 	d := e.Destination
-	switch sized := s.Size >= 0 && d.Size >= 0; {
+	sized := s.Size >= 0 && d.Size >= 0
+	trustsMetadata := r.Compare != CompareChecksum && !e.Differed
+	switch {
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
 	case s.Kind == content.Link, sized && r.Compare == CompareSize:
 		e.Succeed(Adopted, r.InSync(*s, *d))
-	case sized && r.Compare != CompareChecksum && !e.Differed && r.metadataMatches(s, d):
+	case sized && trustsMetadata && r.metadataMatches(s, d):
 		e.Succeed(Adopted, r.InSync(*s, *d))
 	default:
 		e.Action = Verify
@@ -106,18 +108,15 @@ func (r *Rules) decideTracked(e *Entry) {
 	was := e.Synced
 	sameSource := was.Source.Same(s) || was.Source.SameListing(s)
 	sameDestination := was.Destination.Same(d) || was.Destination.SameListing(d)
-	// A camera without a clock gives every photo the same date, so the date cannot show that a file is unchanged. See
-	// TestUndatedFileIsComparedAgain.
-	undated := evidence.IsUndated(s.ModTime, s.Changed, r.Started)
-	trusted := !undated && !was.Recent && !was.Superseded && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
+	sameVersions := sameSource && sameDestination
 	switch {
-	case sameSource && sameDestination && (s.Kind == content.Link || trusted):
+	case sameVersions && r.trustsVersions(e):
 		e.Succeed(Unchanged, was)
-	case !mayBeEqual(s, d), r.Hashes && r.Compare != CompareSize && sameDestination && s.ETag != "" && was.Source.ETag != "" && s.ETag != was.Source.ETag:
+	case !mayBeEqual(s, d), sameDestination && r.hashChanged(&was.Source, s):
 		r.Differs(e)
 	case s.Kind == content.Link:
 		e.Succeed(Unchanged, r.InSync(*s, *d))
-	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.checksumID(e.Path) == 0):
+	case r.matchesBySize(s, d) && (sameDestination || r.checksumID(e.Path) == 0):
 		// The sizes match, but the content may not. Keep the old state so that a later run without --compare size sees the change.
 		e.Succeed(Unchanged, was)
 	default:
@@ -126,16 +125,52 @@ func (r *Rules) decideTracked(e *Entry) {
 	}
 }
 
+// trustsVersions reports whether the content of a synced file counts as unchanged if its versions are.
+func (r *Rules) trustsVersions(e *Entry) bool {
+	s := e.Source
+	was := e.Synced
+	switch {
+	case s.Kind == content.Link:
+		return true
+	case evidence.IsUndated(s.ModTime, s.Changed, r.Started):
+		// A camera without a clock gives every photo the same date, so the date cannot show that a file is unchanged. See
+		// TestUndatedFileIsComparedAgain.
+		return false
+	case was.Recent, was.RecentDestination, was.Superseded:
+		return false
+	}
+	return r.Compare != CompareChecksum && !r.StoredAgain(e)
+}
+
+// hashChanged reports whether the ETags of two versions of a source file prove that it must be copied again.
+func (r *Rules) hashChanged(was, now *content.Version) bool {
+	if !r.Hashes || r.Compare == CompareSize {
+		return false
+	}
+	known := was.ETag != "" && now.ETag != ""
+	return known && was.ETag != now.ETag
+}
+
+// matchesBySize reports whether only sizes are compared, and both are known and equal.
+func (r *Rules) matchesBySize(s, d *content.Version) bool {
+	return r.Compare == CompareSize && s.Size >= 0 && s.Size == d.Size
+}
+
 func (mirror) decideAbsent(r *Rules, e *Entry) {
 	d := e.Destination
+	if d == nil {
+		e.Synced = nil // the file was removed by someone else
+		e.ignore()
+		return
+	}
 	mayBeOwn := e.Synced != nil || e.Unclaimed || r.Extras == ExtrasUnknown
 	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && mayBeOwn)
-	changed := d != nil && e.Synced != nil && d.Comparable() && !r.destinationUnchanged(e)
-	if d == nil || changed {
-		e.Synced = nil // the file was removed or overwritten by someone else
+	changed := e.Synced != nil && d.Comparable() && !r.destinationUnchanged(e)
+	if changed {
+		e.Synced = nil // the file was overwritten by someone else
 	}
 	switch {
-	case d == nil || !deletable || d.Kind == content.Special || r.protectedFromDeletion(e) || checkPathFor(r.DestinationScheme, e.Path) != nil:
+	case !deletable, d.Kind == content.Special, r.protectedFromDeletion(e), checkPathFor(r.DestinationScheme, e.Path) != nil:
 		e.ignore()
 	case changed && r.Delete == DeleteOwn:
 		// The source file is gone, but its copy was edited at the destination. Deleting it would lose those edits, so keep the file
@@ -186,7 +221,10 @@ func (r *Rules) protectedFromDeletion(e *Entry) bool {
 	if r.Filter.Done.Matches(e.Path) && !r.DeleteExcluded {
 		return e.Synced == nil && r.Filter.Restricts()
 	}
-	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.SelectsVersion(e.withSourceModTime(), r.Started))
+	if r.isBackup(e.Path) {
+		return true
+	}
+	return !r.DeleteExcluded && !r.Filter.SelectsVersion(e.withSourceModTime(), r.Started)
 }
 
 // withSourceModTime returns the destination version with the source's modification time, if known.
@@ -201,7 +239,10 @@ func (e *Entry) withSourceModTime() *content.Version {
 }
 
 func (mirror) canReuseEntry(last, e *Entry) bool {
-	return e.Action == NoAction && e.Outcome == Unchanged && last.Synced == e.Synced && last.IsInSync() && last.ListedSize == nil
+	if e.Action != NoAction || e.Outcome != Unchanged {
+		return false
+	}
+	return last.Synced == e.Synced && last.IsInSync() && last.ListedSize == nil
 }
 
 func (mirror) errDiffers() *errcode.Error {

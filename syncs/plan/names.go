@@ -76,10 +76,16 @@ func IsMarker(scheme place.Scheme, path string, size int64) bool {
 
 // notInXML reports whether XML 1.0 cannot represent a character.
 func notInXML(r rune) bool {
-	return (r < ' ' && r != '\t' && r != '\n' && r != '\r') || r == 0xFFFE || r == 0xFFFF
+	switch r {
+	case '\t', '\n', '\r':
+		return false
+	case 0xFFFE, 0xFFFF:
+		return true
+	}
+	return r < ' '
 }
 
 // Misnamed reports whether e failed because its name is invalid. Such a file fails in every run, so it does not block deletions.
 func (e *Entry) Misnamed() bool {
-	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.Misnamed
+	return e.hasFailure() && e.Err.Reason == errcode.Misnamed
 }

@@ -45,7 +45,8 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 func (s *Spec) sparesSubfolder(inner *Spec, folder string) bool {
 	selection := s.Filter.Compile()
 	excluded := selection.SkipsFolder(folder) && !s.DeleteExcluded
-	return folder != "" && (excluded || (s.Delete == DeleteOwn && inner.Delete == DeleteOwn))
+	bothDeleteOwn := s.Delete == DeleteOwn && inner.Delete == DeleteOwn
+	return folder != "" && (excluded || bothDeleteOwn)
 }
 
 func (s *Spec) destinationEndpoint() string {

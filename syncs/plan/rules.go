@@ -345,7 +345,7 @@ func (r *Rules) needsStat(e *Entry) bool {
 		return true
 	case d == nil:
 		return (e.Synced != nil || r.CopiesListedVersion()) && !s.Comparable()
-	case r.Compare == CompareSize && s.Size >= 0 && s.Size == d.Size && !r.CopiesListedVersion() && r.checksumID(e.Path) == 0:
+	case r.matchesBySize(s, d) && !r.CopiesListedVersion() && r.checksumID(e.Path) == 0:
 		return e.Synced == nil && !d.Comparable() // --delete needs the exact version to detect later modifications
 	}
 	return !s.Comparable() || !d.Comparable()
@@ -355,7 +355,8 @@ func mayBeEqual(s, d *content.Version) bool {
 	if s.Kind == content.Link {
 		return d.Kind == content.Link && s.ETag == d.ETag
 	}
-	return d.Kind == content.Regular && (s.Size == d.Size || s.Size < 0 || d.Size < 0)
+	sizeUnknown := s.Size < 0 || d.Size < 0
+	return d.Kind == content.Regular && (sizeUnknown || s.Size == d.Size)
 }
 
 func (r *Rules) replace(e *Entry, outcome Outcome) {

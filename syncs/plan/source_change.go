@@ -67,7 +67,10 @@ func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 }
 
 func (c *SourceChange) approvalReason(deletions int64) string {
-	if c == nil || (c.Files == 0 && !c.DestinationMoved) || deletions <= c.Limit {
+	if c == nil || deletions <= c.Limit {
+		return ""
+	}
+	if c.Files == 0 && !c.DestinationMoved {
 		return ""
 	}
 	if c.SameSource {

@@ -140,8 +140,11 @@ var generatedName = lazyregexp.New(`^(sync|get|cp|mv|copy|move)-[0-9a-f]{16}$`)
 
 // OneOff reports whether a sync has a generated name and no schedule.
 func (s *Spec) OneOff() bool {
-	return generatedName().MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
+	return generatedName().MatchString(namespace.Plain(s.Name)) && !s.HasSchedule()
 }
+
+// HasSchedule reports whether runs start at set times.
+func (s *Spec) HasSchedule() bool { return s.Every != 0 || s.Cron != "" }
 
 // isCommand reports whether s is a one-off sync of one of the commands. Its name then starts with the command, as in "cp-...".
 func (s *Spec) isCommand(commands ...string) bool {
@@ -345,10 +348,7 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 	case !writable(destination.Scheme()):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "sync destination must be a local path or start with %s; "+
 			"for a WebDAV share, use webdavs:// instead of https:// in the URL or remote", place.Prefixes(writable))
-	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || !t.ContinueFrom.IsZero() || t.RandomAccess || t.WhileAttached ||
-		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || !t.BodySource.IsZero() || t.Method != "" ||
-		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 || t.RemoveSource ||
-		t.WindowSize != 0 || t.MaxSize != 0 || t.MaxTime != 0 || !reflect.DeepEqual(t.Outgoing, request.Outgoing{InPlace: t.Outgoing.InPlace}):
+	case hasUnsupportedOption(t):
 		return errcode.Invalid(errcode.Field, "", "sync template supports only source, destination, their headers and network settings, "+
 			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, noMetadata, upload.inplace, retries, retryFor and labels")
 	}
@@ -378,6 +378,21 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 	t.Priority = example.Priority
 	t.Cost = example.Cost
 	return nil
+}
+
+// hasUnsupportedOption reports whether a template sets an option that cannot apply to the files of a sync.
+func hasUnsupportedOption(t *request.Spec) bool {
+	switch {
+	case t.ID != "", len(t.Mirrors) > 0, t.Resolver.URL != "", !t.ContinueFrom.IsZero(): // which file it is
+	case t.HasChecksum(), t.WantSHA256, t.Size > 0, t.MaxSize != 0: // what it contains
+	case t.Method != "", t.HasBody(), len(t.Recoverable) > 0: // how it is requested
+	case t.RandomAccess, t.WindowSize != 0: // how it is read meanwhile
+	case t.Group != "", !t.Start.IsZero(), t.WhileAttached, t.MaxTime != 0: // when it runs
+	case t.IfExists != "", t.RemoveSource, t.CompletionGroup != "", len(t.Notifications) > 0: // how it ends
+	default:
+		return !reflect.DeepEqual(t.Outgoing, request.Outgoing{InPlace: t.Outgoing.InPlace})
+	}
+	return true
 }
 
 func writable(s place.Scheme) bool { return s.Lists && s.Removes && s.Writes != place.ReadOnly }

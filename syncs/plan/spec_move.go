@@ -94,7 +94,8 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 	// If the user did not choose --if-exists, reset it so that the default for the new kind of sync applies. Keeping
 	// the old default could make a move overwrite the only copy of a file, or make an ordinary sync fail on every
 	// changed file.
-	if (moves || next.Outbox || s.IsFeed()) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
+	kindMayChange := moves || next.Outbox || s.IsFeed()
+	if kindMayChange && !named("if_exists") && s.IfExists == s.defaultIfExists() {
 		next.IfExists = ""
 	}
 	return nil
@@ -109,7 +110,8 @@ func (s *Spec) defaultIfExists() request.IfExists {
 
 // mayHaveRecipient reports whether another program may remove the copied files from the destination.
 func (s *Spec) mayHaveRecipient() bool {
-	return s.Outbox || (s.RemoveSource && (s.Task != nil || s.Every != 0 || s.Cron != ""))
+	automated := s.Task != nil || s.HasSchedule()
+	return s.Outbox || (s.RemoveSource && automated)
 }
 
 // AwaitsEvents reports whether s must wait for each notification to be delivered before moving more files, because the recipient

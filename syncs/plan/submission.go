@@ -67,7 +67,10 @@ func (r *Rules) protectLaterChanges(e, last *Entry) {
 // identical, and nil otherwise.
 func (e *Entry) OwnCopy() *Synced {
 	s := e.Synced
-	if s == nil || s.Source == unknownSource(s.Source.Kind) || (s.isArrival() && s.Superseded) {
+	if s == nil || s.Source == unknownSource(s.Source.Kind) {
+		return nil
+	}
+	if s.isArrival() && s.Superseded {
 		return nil
 	}
 	return s

@@ -55,13 +55,18 @@ func (e *Entry) audit(found *content.Version, read bool) {
 	case !mayBeEqual(was, found):
 		e.Fail(errcode.Errorf(errcode.DestChanged, "size, type or symlink target changed"))
 	case was.Same(found) && (!read || found.Kind != content.Regular):
-	case e.Synced.HasCRC64 && (read || !was.Comparable() || !found.Comparable() || sameExceptCtime(was, found)):
+	case e.Synced.HasCRC64 && (read || !showsModification(was, found)):
 		e.Action = Verify
 	case !was.Same(found) && was.Comparable() && found.Comparable():
 		e.Fail(errcode.Errorf(errcode.DestChanged, "modification time or ETag changed"))
 	default:
 		e.Outcome = Skipped
 	}
+}
+
+// showsModification reports whether two versions of a file differ in a way that a chmod or a lack of precision cannot explain.
+func showsModification(was, now *content.Version) bool {
+	return was.Comparable() && now.Comparable() && !sameExceptCtime(was, now)
 }
 
 // VerifyCRC64 marks e as failed if crc differs from the checksum recorded when the file was copied.

@@ -56,8 +56,11 @@ func (c *comparison) downloaded() (bytes int64) {
 // onlyLocalCopyChanged reports whether the entry has an unchanged remote source and a local copy. The version of such a
 // copy can change while its content stays the same, for example after a chmod or a hard link snapshot.
 func (v *verifier) onlyLocalCopyChanged(e *plan.Entry) bool {
+	if v.source.Local != nil || v.destination.Local == nil {
+		return false
+	}
 	was := e.Synced
-	if was == nil || was.Recent || was.Superseded || v.source.Local != nil || v.destination.Local == nil {
+	if was == nil || was.Recent || was.Superseded {
 		return false
 	}
 	return was.Source.Same(e.Source) || was.Source.SameListing(e.Source)

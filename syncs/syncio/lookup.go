@@ -188,7 +188,11 @@ func (l *Lister) counterparts(ctx context.Context, chunk []plan.File) []plan.Fil
 func (l *Lister) confirmByListing(ctx context.Context, files []plan.File) []plan.File {
 	x := l.destination
 	mayMislead := func(f *plan.File) bool {
-		return f.Path != "" && !l.rules.MayHide(f.Path) && (!f.Absent || (x.Local == nil && strings.Contains(f.Path, "/")))
+		if f.Path == "" || l.rules.MayHide(f.Path) {
+			return false
+		}
+		inRemoteFolder := x.Local == nil && strings.Contains(f.Path, "/")
+		return !f.Absent || inRemoteFolder
 	}
 	var paths []string
 	for _, f := range files {

@@ -2,6 +2,7 @@ package syncio
 
 import (
 	"context"
+	"slices"
 
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
@@ -48,18 +49,23 @@ func (c *copier) keepingAttributes(ctx context.Context, e *plan.Entry, action fu
 	if err := action(); err != nil {
 		return err
 	}
-	delivers := before.Action == plan.Copy || before.Action == plan.Verify || before.Action == plan.Stat || before.Action == plan.RecoverCopy
-	if !delivers || c.keptAll || e.Action != plan.NoAction || e.Outcome == plan.Failed || !e.Synced.AllowsRemoval() {
+	delivers := slices.Contains([]plan.Action{plan.Copy, plan.Verify, plan.Stat, plan.RecoverCopy}, before.Action)
+	if !delivers || c.keptAll {
+		return nil
+	}
+	succeeded := e.Action == plan.NoAction && e.Outcome != plan.Failed
+	if !succeeded || !e.Synced.AllowsRemoval() {
 		return nil
 	}
 	warning, err := filecopy.CheckAttributes(ctx, c.source.file(e.Path, &e.Synced.Source), c.target(e, c.attempt.maybeWritten), e.Synced.Destination.ETag)
-	// The copy was written to an outbox, and the attribute check was interrupted or found no file. The recipient may
-	// collect the copy before the next attempt, which would then send the file again. So in an outbox, fail only if the
-	// copy is known to be missing its attributes. See TestMoveModelWithPausedOutbox in actors/syncactor.
-	if err != nil && c.rules.Outbox && (ctx.Err() != nil || backend.IsMissing(err) || !filetree.IsRefused(err)) {
-		return nil
-	}
 	if err != nil {
+		// The copy was written to an outbox, and the attribute check was interrupted or found no file. The recipient may
+		// collect the copy before the next attempt, which would then send the file again. So in an outbox, fail only if the
+		// copy is known to be missing its attributes. See TestMoveModelWithPausedOutbox in actors/syncactor.
+		inconclusive := ctx.Err() != nil || backend.IsMissing(err) || !filetree.IsRefused(err)
+		if c.rules.Outbox && inconclusive {
+			return nil
+		}
 		*e = before
 		return err
 	}

@@ -37,7 +37,7 @@ func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 		return err
 	}
 	for _, x := range []*side{o.destination, o.archive} {
-		if x == nil || (x.Local != nil && o.source.Local != nil) || (x == o.archive && o.pathInSource(o.archive) != "") {
+		if x == nil || !o.needsProbe(x) {
 			continue
 		}
 		// Create the folder first with the source's mode. Writing the probe file would create it with the default mode.
@@ -60,6 +60,14 @@ func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 		}
 	}
 	return nil
+}
+
+// needsProbe reports whether only a probe file can show that x is not an alias of the source.
+func (o *OverlapCheck) needsProbe(x *side) bool {
+	if x.Local != nil && o.source.Local != nil {
+		return false
+	}
+	return x != o.archive || o.pathInSource(o.archive) == ""
 }
 
 // CheckPage returns an error if the source and destination are on the same file server and overlap despite having

@@ -37,9 +37,7 @@ func (p *preparer) makeRoom(ctx context.Context, e *plan.Entry, maybeWritten boo
 	if err := x.CheckDispensable(e.Path); err != nil {
 		return err
 	}
-	// After an interruption, the destination may already be the new file. Do not back it up then,
-	// because that would overwrite the backup of the old file.
-	if p.rules.Backups && (!maybeWritten || p.rules.KeepsAllBackups() || filetree.Matches(e.Destination, now) || now.Size != e.Source.Size) {
+	if p.needsBackup(e, now, maybeWritten) {
 		if err := p.backups.backUp(ctx, e.Path, e.Destination.Kind, now); err != nil {
 			return err
 		}
@@ -48,6 +46,19 @@ func (p *preparer) makeRoom(ctx context.Context, e *plan.Entry, maybeWritten boo
 		return x.Local.Unlink(ctx, x.At(e.Path))
 	}
 	return nil
+}
+
+// needsBackup reports whether the destination file, whose version is now, must be backed up before e replaces it.
+func (p *preparer) needsBackup(e *plan.Entry, now *content.Version, maybeWritten bool) bool {
+	if !p.rules.Backups {
+		return false
+	}
+	if !maybeWritten || p.rules.KeepsAllBackups() {
+		return true
+	}
+	// After an interruption, the destination may already be the new file. Do not back it up then,
+	// because that would overwrite the backup of the old file.
+	return filetree.Matches(e.Destination, now) || now.Size != e.Source.Size
 }
 
 // prepareFolder is the part of makeRoom that does not touch an existing file.

@@ -70,9 +70,13 @@ var errNewer = errors.New("the destination is newer")
 // mayKeepUnread reports whether the entry is about to be compared but may then be skipped because of --update. On a
 // server that deletes files on read, the comparison would lose the source.
 func (r *reader) mayKeepUnread(e *plan.Entry) bool {
+	if !r.rules.Update || e.Action != plan.Verify {
+		return false
+	}
 	// If an earlier run read this version and it still exists, the server does not delete files on read.
 	wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
-	return r.rules.Update && e.Action == plan.Verify && !wasRead && e.Destination != nil && e.Destination.Kind == content.Regular
+	hasCopy := e.Destination != nil && e.Destination.Kind == content.Regular
+	return hasCopy && !wasRead
 }
 
 // checkNotNewer returns errNewer if the entry would be skipped even if its files differ.

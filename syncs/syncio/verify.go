@@ -36,8 +36,9 @@ func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 			return err
 		}
 		source = new(v.source.Refined(source, info))
-		if was := e.Synced; was != nil && !v.rules.DeliversOnce() && v.source.MayBeOtherMirror(&was.Source, info) &&
-			was.Source.Size == source.Size && evidence.TimeShowsCopy(&was.Source, source, v.rules.Started) {
+		was := e.Synced
+		otherMirror := was != nil && !v.rules.DeliversOnce() && v.source.MayBeOtherMirror(&was.Source, info)
+		if otherMirror && was.Source.Size == source.Size && evidence.TimeShowsCopy(&was.Source, source, v.rules.Started) {
 			source.ETag = was.Source.ETag
 		}
 		// The size is unknown if the listing omits it and the response is compressed. Use the size from the index, or
@@ -188,7 +189,11 @@ func (v *verifier) confirm(ctx context.Context, e *plan.Entry, c *comparison) er
 // index, but now has a different checksum.
 func (v *verifier) wasReplaced(e *plan.Entry, crc uint64) bool {
 	was := e.Synced
-	return v.attempt.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(e.Destination)
+	if !v.attempt.maybeWritten || was == nil {
+		return false
+	}
+	otherContent := was.HasCRC64 && was.CRC64 != crc
+	return otherContent && was.Destination.Same(e.Destination)
 }
 
 // existing handles a file that unexpectedly exists at the destination. It finishes the entry if that file has the same
