@@ -72,7 +72,8 @@ func (s *State) held() bool {
 // HasLeftovers reports whether a finished transfer may still have partial data at its destination that must be removed
 // when the transfer is deleted.
 func (s *State) HasLeftovers() bool {
-	return len(s.Garbage) > 0 || (s.Phase != PhaseCompleted && (s.MaybeBegun || s.Gen.Upload != UploadRef{} || s.Session.URL != ""))
+	begun := s.MaybeBegun || s.Gen.Upload != UploadRef{} || s.Session.URL != ""
+	return len(s.Garbage) > 0 || (begun && s.Phase != PhaseCompleted)
 }
 
 // addPause adds a pause reason and reports whether it is new.

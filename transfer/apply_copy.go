@@ -75,7 +75,8 @@ func (m *machine) onSourceOpened(ev Opened) {
 		m.end(PhaseFailed, err)
 		return
 	}
-	streamed := ev.Size == 0 || (ev.Size > 0 && ev.Ranges && ev.Validator.Strong() && !m.openedWhole())
+	resumable := ev.Ranges && ev.Validator.Strong() && !m.openedWhole()
+	streamed := ev.Size == 0 || (ev.Size > 0 && resumable)
 	if ev.OpenOnce && ev.Spool != "" && 0 < ev.Size && ev.Size <= maxSpooledOnce {
 		streamed = false // each stream and each retry of the upload would open the source again
 	}

@@ -10,9 +10,12 @@ import (
 // before --if-exists skip may keep it. It returns false for streams, whose clients always declare both values to
 // identify the content, not to check an existing file.
 func (s *State) ExaminesKept() bool {
+	if s.Spec.IfExists != request.IfExistsSkip || s.Spec.Stream || s.Session.Exposed {
+		return false
+	}
 	declared := s.Spec.HasChecksum() || s.Spec.Size >= 0
 	readable := s.Spec.Direction != request.Upload || s.Spec.Destination.Scheme().ServesFiles()
-	return s.Spec.IfExists == request.IfExistsSkip && declared && readable && !s.Spec.Stream && !s.Session.Exposed
+	return declared && readable
 }
 
 // KeepsEqual reports whether a download should first check if the destination file already has the declared checksum.

@@ -43,7 +43,12 @@ func (s *State) actsAgain() bool {
 // period. Otherwise it returns the zero time. Waiting for a network, for free space or for the outcome of publishing is
 // not limited by RetryFor.
 func (s *State) GivesUpAt() time.Time {
-	if !s.Overdue || s.Spec.RetryFor == 0 || s.Phase != PhaseQueued || s.Err == nil || s.Err.Code == errcode.Offline || s.Err.Code == errcode.StoreFull {
+	limited := s.Overdue && s.Spec.RetryFor != 0
+	awaitsRetry := s.Phase == PhaseQueued && s.Err != nil
+	if !limited || !awaitsRetry {
+		return time.Time{}
+	}
+	if s.Err.Code == errcode.Offline || s.Err.Code == errcode.StoreFull {
 		return time.Time{}
 	}
 	return s.FailingSince.Add(s.Spec.RetryFor)

@@ -17,7 +17,8 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.running() && !ev.LostAt.IsZero() && !m.LastRanOn(m.c.Node) {
 		m.recordEnd(ev.LostAt, NodeDied)
 	}
-	if m.Gen.Upload == (UploadRef{}) && !m.uploads() && !m.Phase.Terminal() && m.Phase != PhaseIdle && !m.Delivered {
+	underway := !m.Phase.Terminal() && m.Phase != PhaseIdle && !m.Delivered
+	if underway && m.Gen.Upload == (UploadRef{}) && !m.uploads() {
 		m.MaybeBegun = true
 	}
 	// Mark the transfer as delayed if it is being paused. A failover alone does not count as a delay.
@@ -286,10 +287,8 @@ func (m *machine) onOtherContent(ev Opened) {
 	replaced := m.Gen.Source == sourceReplaced
 	mirror := !replaced && m.SourceIndex != m.Gen.Source
 	otherCopy := m.Gen.Validator.Change(ev.Validator) == errcode.OtherCopy && (ev.Size < 0 || ev.Size == m.Gen.Plan.Size)
-	joins := m.Spec.HasChecksum() && ev.Size == m.Gen.Plan.Size && ev.Offset == m.wantOffset() &&
-		m.Gen.HashedBytes <= ev.Offset && ev.Validator.Encoding == m.Gen.Validator.Encoding
 	switch {
-	case joins && (mirror || replaced || otherCopy):
+	case m.mayJoin(&ev) && (mirror || replaced || otherCopy):
 		// Different sources can have different validators for the same content. Combining their
 		// bytes is safe because the declared digest will be checked, provided that no bytes that
 		// were already hashed are fetched again.
@@ -305,6 +304,15 @@ func (m *machine) onOtherContent(ev Opened) {
 	default:
 		m.onChanged(&ev)
 	}
+}
+
+// mayJoin reports whether the response continues the stored bytes, and a declared checksum will verify the result.
+func (m *machine) mayJoin(ev *Opened) bool {
+	sameShape := ev.Size == m.Gen.Plan.Size && ev.Validator.Encoding == m.Gen.Validator.Encoding
+	if !m.Spec.HasChecksum() || !sameShape {
+		return false
+	}
+	return ev.Offset == m.wantOffset() && m.Gen.HashedBytes <= ev.Offset
 }
 
 func (m *machine) checkDeclaredSize(size int64) *errcode.Error {
@@ -417,8 +425,12 @@ func (m *machine) newGeneration(ev Opened) {
 // cheaper than creating an upload in the store. After a failure it returns false: on a bad
 // connection, bytes are stored as they arrive so that none are lost.
 func (m *machine) fitsInMemory(ev *Opened) bool {
-	return ev.Entire && 0 < ev.Size && ev.Size <= m.Traits.MaxPut &&
-		m.Failures == 0 && !m.MaybeBegun && !m.Spec.RandomAccess
+	if !ev.Entire || m.Spec.RandomAccess {
+		return false
+	}
+	small := 0 < ev.Size && ev.Size <= m.Traits.MaxPut
+	firstAttempt := m.Failures == 0 && !m.MaybeBegun
+	return small && firstAttempt
 }
 
 func (m *machine) fetchOrBegin() {

@@ -384,7 +384,9 @@ func (m *machine) redirectSending(url string) {
 	s := &m.Session
 	origin := place.OriginOf(url) != place.OriginOf(m.Spec.Destination.URL())
 	path := place.RedactURL(url) != place.RedactURL(m.Spec.Destination.URL())
-	if (origin && s.Protocol != outgoing.ProtocolS3) || (path && (s.Protocol == outgoing.ProtocolRange || place.SchemeOf(url).ServesFiles())) {
+	tiedToOrigin := s.Protocol != outgoing.ProtocolS3
+	tiedToPath := s.Protocol == outgoing.ProtocolRange || place.SchemeOf(url).ServesFiles()
+	if (origin && tiedToOrigin) || (path && tiedToPath) {
 		m.dropSession()
 	}
 	if m.Spec.Outgoing.InPlace && path {

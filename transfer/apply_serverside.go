@@ -31,8 +31,11 @@ func (s *State) WantsServerSide() bool {
 // data to pass through the node.
 func (s *State) allowsServerSide() bool {
 	spec := &s.Spec
-	return spec.Source.SharesStore(spec.Destination) &&
-		!s.wantsSHA256() && !spec.RandomAccess && !spec.HasRateLimit() && spec.ContinueFrom.IsZero()
+	switch {
+	case s.wantsSHA256(), spec.RandomAccess, spec.HasRateLimit(), !spec.ContinueFrom.IsZero():
+		return false
+	}
+	return spec.Source.SharesStore(spec.Destination)
 }
 
 func (m *machine) onCopyFailed(ev CopyFailed) {

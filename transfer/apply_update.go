@@ -129,8 +129,14 @@ func (m *machine) checkChange(url *string, headers *[]place.Header, network *pla
 // onlyJoins reports whether the update changes nothing but the completion group. Such an update is allowed even for a
 // finished transfer.
 func (u *Update) onlyJoins() bool {
-	return u.CompletionGroup != nil && !u.changesRequest() && u.RetryFor == nil && u.ProxyVariables == nil &&
-		u.Priority == nil && u.Cost == nil && u.RateLimit == nil && u.RateSchedule == "" && u.Start == nil && u.WhileAttached == nil && u.Group == nil
+	switch {
+	case u.changesRequest(), u.ProxyVariables != nil, u.RetryFor != nil: // how it is requested
+	case u.Priority != nil, u.Cost != nil, u.Start != nil, u.WhileAttached != nil, u.Group != nil: // when it runs
+	case u.RateLimit != nil, u.RateSchedule != "": // how fast
+	default:
+		return u.CompletionGroup != nil
+	}
+	return false
 }
 
 func (u *Update) changesRequest() bool {

@@ -25,13 +25,23 @@ func (m *machine) provesVersion(ev Opened) bool {
 // last unless the parts were read in order. Second, a server-side copy may ignore the condition on
 // the version. Third, a WebDAV server reports the version only before the content.
 func (m *machine) allStored(inOrder bool) {
-	scheme := m.SourceScheme()
-	unchecked := (scheme.ReadsUnchecked() && !inOrder) || (scheme.ServesFiles() && scheme.OverHTTP() && !scheme.Hashes)
-	if m.Gen.ServerSide || (unchecked && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum()) {
+	if m.Gen.ServerSide || m.mayMixVersions(inOrder) {
 		m.do(CheckSource{})
 		return
 	}
 	m.finish()
+}
+
+// mayMixVersions reports whether the parts could come from different versions of the source without any check noticing.
+func (m *machine) mayMixVersions(inOrder bool) bool {
+	scheme := m.SourceScheme()
+	checkedTooEarly := scheme.ReadsUnchecked() && !inOrder
+	checkedOnlyBefore := scheme.ServesFiles() && scheme.OverHTTP() && !scheme.Hashes
+	if !checkedTooEarly && !checkedOnlyBefore {
+		return false
+	}
+	inParts := m.Gen.Resumable && m.Gen.Plan.Count() > 1
+	return inParts && !m.Spec.HasChecksum()
 }
 
 func (m *machine) onSourceChecked(ev SourceChecked) {

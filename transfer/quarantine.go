@@ -102,7 +102,9 @@ func (m *machine) handleAndTrackCrashes(ev Event) *errcode.Error {
 func (m *machine) countDeath(died bool) {
 	s := &m.Suspicion
 	// Count queued transfers too. The start of an attempt is not persisted, so they may have been running.
-	if died && (m.active() || m.Phase == PhaseQueued) && (s.Deaths < suspectAfter || s.OnTrial) {
+	mayHaveRun := m.active() || m.Phase == PhaseQueued
+	counts := s.Deaths < suspectAfter || s.OnTrial
+	if died && mayHaveRun && counts {
 		s.Deaths++
 		s.Bytes = max(s.Bytes, m.transferredBytes())
 	}

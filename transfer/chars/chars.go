@@ -12,8 +12,14 @@ import (
 func Unprintable(r rune) bool { return unicode.IsControl(r) || bidiControl(r) }
 
 func bidiControl(r rune) bool {
-	return r == 0x061C || r == 0x200E || r == 0x200F ||
-		(0x202A <= r && r <= 0x202E) || (0x2066 <= r && r <= 0x2069)
+	switch r {
+	case 0x061C, 0x200E, 0x200F: // marks
+	case 0x202A, 0x202B, 0x202C, 0x202D, 0x202E: // embeddings and overrides
+	case 0x2066, 0x2067, 0x2068, 0x2069: // isolates
+	default:
+		return false
+	}
+	return true
 }
 
 // Only reports whether s contains only ASCII letters, ASCII digits and the characters in extra.

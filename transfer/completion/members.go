@@ -102,7 +102,11 @@ func (m *machine) counter(phase transfer.Phase) *int {
 // failed members can be retried.
 func (m *machine) onEnded(ev Ended) {
 	phase, member := m.Members[ev.ID]
-	if !member || !m.membersMatter() || !ev.Phase.Terminal() || (phase.Terminal() && phase != transfer.PhaseFailed) {
+	if !member || !m.membersMatter() {
+		return
+	}
+	settled := phase.Terminal() && phase != transfer.PhaseFailed
+	if settled || !ev.Phase.Terminal() {
 		return
 	}
 	m.setPhase(ev.ID, ev.Phase)

@@ -113,7 +113,9 @@ func (v Validator) Change(w Validator) errcode.Code {
 	switch {
 	case v.Same(w):
 		return ""
-	case !v.otherDate(w) && ((v.ETag != "" && w.ETag != "") || v.Encoding != w.Encoding || v.OtherResource(w)):
+	case v.otherDate(w):
+		return errcode.SourceChanged
+	case v.ETag != "" && w.ETag != "", v.Encoding != w.Encoding, v.OtherResource(w):
 		return errcode.OtherCopy
 	}
 	return errcode.SourceChanged

@@ -107,13 +107,20 @@ func (v *Version) SameTime(o *Version) bool {
 
 // Coarse reports whether v has no ETag and only a low-precision modification time (minutes or days), as in FTP listings.
 func (v *Version) Coarse() bool {
-	return v.Kind == Regular && v.Size >= 0 && v.ETag == "" && !v.ModTime.IsZero() && !v.hasPreciseTime()
+	if v.Kind != Regular || v.Size < 0 {
+		return false
+	}
+	return v.ETag == "" && !v.ModTime.IsZero() && !v.hasPreciseTime()
 }
 
 // SameListing reports whether two versions have the same size and the same low-precision modification time. It is a fallback for
 // servers that do not report exact times.
 func (v *Version) SameListing(o *Version) bool {
-	return v.Coarse() && o.Coarse() && v.Size == o.Size && v.ModTime.Equal(o.ModTime) && v.Precision == o.Precision
+	if !v.Coarse() || !o.Coarse() {
+		return false
+	}
+	sameTime := v.ModTime.Equal(o.ModTime) && v.Precision == o.Precision
+	return v.Size == o.Size && sameTime
 }
 
 func (v *Version) hasPreciseTime() bool { return !v.ModTime.IsZero() && v.Precision <= time.Second }

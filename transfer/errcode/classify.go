@@ -20,7 +20,10 @@ func (c Class) temporary() bool { return c == Transient || c == Restart }
 func IsMissing(err error) bool {
 	const notFound, gone = 404, 410
 	e, ok := errors.AsType[*Error](err)
-	return ok && e != nil && (e.Code == SourceMissing || e.Status == notFound || e.Status == gone)
+	if !ok || e == nil {
+		return false
+	}
+	return e.Code == SourceMissing || e.Status == notFound || e.Status == gone
 }
 
 // IsUnmounted reports whether the disk of a source or a destination is not mounted.

@@ -135,7 +135,11 @@ func (l *Learner) Throttled() bool { return l.rate > 0 || l.HasCeiling() }
 
 // IsRefusal reports whether an outcome is known or likely to be caused by load.
 func (l *Learner) IsRefusal(o Outcome) bool {
-	return o == TooManyRequests || o == Unavailable || o == TooManyConnections || (o == Forbidden && l.throttles)
+	switch o {
+	case TooManyRequests, Unavailable, TooManyConnections:
+		return true
+	}
+	return o == Forbidden && l.throttles
 }
 
 // Learn returns the state after an event.

@@ -35,7 +35,9 @@ const (
 
 // CheckName returns an id.invalid error if name is not a valid namespace name.
 func CheckName(name string) *errcode.Error {
-	if name == "" || len(name) > maxName || !chars.Only(name, "-") || name[0] == '-' || name != strings.ToLower(name) {
+	validLength := name != "" && len(name) <= maxName
+	validChars := chars.Only(name, "-") && name == strings.ToLower(name)
+	if !validLength || !validChars || name[0] == '-' {
 		return errcode.Invalid(errcode.ID, "namespace",
 			"namespace name must be 1 to %d lowercase letters, digits or hyphens and start with a letter or digit", maxName)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/net/idna"
 
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
 
@@ -135,9 +136,7 @@ func validLabel(label string) bool {
 	if label == "" || len(label) > maxLabel || label[0] == '-' || label[len(label)-1] == '-' {
 		return false
 	}
-	return !strings.ContainsFunc(label, func(r rune) bool {
-		return !(('a' <= r && r <= 'z') || ('0' <= r && r <= '9') || r == '-' || r == '_')
-	})
+	return chars.Only(label, "-_") && label == strings.ToLower(label)
 }
 
 func isASCII(s string) bool {

@@ -100,7 +100,9 @@ func WhyFolder(url string) string {
 func (p RepoPath) String() string {
 	root := hubPrefix
 	org, _, _ := strings.Cut(p.ID, "/")
-	if reserved := slices.Contains(repoTypes, org) || slices.Contains(repoTypes, org+"s") || org == "buckets" || org == "kernels"; reserved || p.Type != repoTypes[0] {
+	namesType := slices.Contains(repoTypes, org) || slices.Contains(repoTypes, org+"s")
+	reserved := org == "buckets" || org == "kernels"
+	if namesType || reserved || p.Type != repoTypes[0] {
 		root += p.Type + "/"
 	}
 	root += p.ID

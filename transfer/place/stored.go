@@ -142,8 +142,7 @@ func normalizeObject(raw, field string) (string, *errcode.Error) {
 	p := Of(raw)
 	bucket := p.host
 	key := p.path
-	plain := strings.TrimPrefix(bucket, "$") // as in the containers that Azure creates, such as $web
-	if !p.scheme.S3 && (plain == "" || len(bucket) > maxName || !chars.Only(plain, "._-") || !chars.Only(plain[:1], "")) {
+	if !p.scheme.S3 && !validContainer(bucket) {
 		return "", errcode.Invalid(errcode.Bucket, field,
 			"bucket name must be 1 to %d letters, digits, dots, hyphens or underscores and start with a letter or digit", maxName)
 	}
@@ -161,6 +160,15 @@ func normalizeObject(raw, field string) (string, *errcode.Error) {
 		return "", errcode.Invalid(errcode.KeyReserved, field, "keys under %s are reserved for godwit's records", ReservedPrefix)
 	}
 	return p.scheme.Prefix() + bucket + "/" + key, nil
+}
+
+// validContainer reports whether name is a valid bucket name in a store other than S3.
+func validContainer(name string) bool {
+	plain := strings.TrimPrefix(name, "$") // as in the containers that Azure creates, such as $web
+	if plain == "" || len(name) > maxName {
+		return false
+	}
+	return chars.Only(plain, "._-") && chars.Only(plain[:1], "")
 }
 
 // validBucket reports whether b is a valid bucket name. It follows the Amazon S3 rules, but allows uppercase letters

@@ -107,7 +107,7 @@ func validEscapes(s string) bool {
 }
 
 func isHex(c byte) bool {
-	return ('0' <= c && c <= '9') || ('a' <= c && c <= 'f') || ('A' <= c && c <= 'F')
+	return strings.IndexByte("0123456789abcdefABCDEF", c) >= 0
 }
 
 // OriginOf returns the scheme, host and port of a canonical URL.

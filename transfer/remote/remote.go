@@ -174,7 +174,10 @@ func (r *Remote) checkLogin() *errcode.Error {
 	line := r.User + s.AccessKeyID + s.SecretAccessKey + s.SessionToken + s.Password + s.Token
 	field := "secret"
 	problem := ""
-	switch kind := s.Kind(); {
+	kind := s.Kind()
+	takesNoUser := scheme.IsStore() || kind == KindToken
+	invalidUser := r.User != "" && (takesNoUser || strings.Contains(r.User, ":"))
+	switch {
 	case kind != "" && !slices.Contains(kinds, kind):
 		problem = "this type of remote requires " + needs
 	case len(line)+len(s.PrivateKey)+len(s.Credentials) > maxSecret || strings.ContainsFunc(line, chars.Unprintable):
@@ -188,7 +191,7 @@ func (r *Remote) checkLogin() *errcode.Error {
 	case kind == KindPassword && r.User == "":
 		field = "user"
 		problem = "password requires a user name (--user)"
-	case r.User != "" && !scheme.HasProvider() && (scheme.IsStore() || kind == KindToken || strings.Contains(r.User, ":")):
+	case invalidUser && !scheme.HasProvider():
 		field = "user"
 		problem = "user name must not contain a colon and cannot be used with S3, local folders or tokens"
 	case r.HostKey != "" && !scheme.SSH:

@@ -25,7 +25,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 	if s.Direction == Upload {
 		method = http.MethodPut
 	}
-	if (s.Method != "" && s.Method != method) || len(s.Body) > 0 || !s.BodySource.IsZero() {
+	if (s.Method != "" && s.Method != method) || s.HasBody() {
 		return errcode.Invalid(errcode.Method, "method", "method and body apply only to http:// and https:// URLs")
 	}
 	if _, _, ok := place.BasicLogin(s.Server().Headers); onlyLogin && (len(s.Server().Headers) > 1 || (len(s.Server().Headers) == 1 && !ok)) {

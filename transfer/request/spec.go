@@ -317,13 +317,25 @@ func (s *Spec) ContinuesDestination() bool {
 // ComparesExisting reports whether an existing destination is compared with the source instead of failing the transfer
 // immediately.
 func (s *Spec) ComparesExisting() bool {
-	// A request with a body, a query or a method other than GET may have side effects or work only once, so do not
-	// spend it on a comparison.
-	singleUse := s.Source.Scheme().TakesHTTPOptions() &&
-		(s.Method != "GET" || len(s.Body) > 0 || !s.BodySource.IsZero() || strings.Contains(s.Source.URL(), "?"))
+	switch {
+	case !s.KeepIdentical, s.IfExists != IfExistsFail, s.Stream, s.NameLater, s.RemoveSource:
+		return false
+	}
 	readable := s.Direction == Download || s.Destination.Scheme().ServesFiles()
-	return s.KeepIdentical && s.IfExists == IfExistsFail && readable && !singleUse && !s.Stream && !s.NameLater && !s.RemoveSource
+	return readable && !s.mayBeSingleUse()
 }
+
+// mayBeSingleUse reports whether the request for the source may have side effects or work only once, so that it must not
+// be spent on a comparison.
+func (s *Spec) mayBeSingleUse() bool {
+	if !s.Source.Scheme().TakesHTTPOptions() {
+		return false
+	}
+	return s.Method != "GET" || s.HasBody() || strings.Contains(s.Source.URL(), "?")
+}
+
+// HasBody reports whether the request for the source has a body.
+func (s *Spec) HasBody() bool { return len(s.Body) > 0 || !s.BodySource.IsZero() }
 
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool {

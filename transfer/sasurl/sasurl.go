@@ -65,7 +65,10 @@ func Split(u *url.URL) URL {
 // name.
 func ContainerAsFolder(text string) string {
 	u, ok := Parse(text)
-	if !ok || u.OneBlob || u.Path != "" || u.Container == "" || strings.Contains(u.Container, ".") {
+	if !ok || u.OneBlob || u.Path != "" {
+		return text
+	}
+	if u.Container == "" || strings.Contains(u.Container, ".") {
 		return text
 	}
 	_, server, _ := strings.Cut(u.Endpoint, "://")

@@ -70,11 +70,20 @@ func (s *State) destination(i *Item) place.Place {
 // the URL list. Local files and buckets get no headers, and other non-HTTP servers get only the Basic credentials.
 func (s *State) headers(source place.Place) []place.Header {
 	scheme := source.Scheme()
-	home, err := url.Parse(s.Spec.Download.Source.URL())
-	there, err2 := url.Parse(source.URL())
-	trusted := s.Spec.Download.Source.URL() == "" || (err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host)
+	home := s.Spec.Download.Source.URL()
+	trusted := home == "" || sameServer(home, source.URL())
 	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Source.Headers), func(h place.Header) bool {
 		applies := scheme.OverHTTP() || (scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic "))
 		return !applies || (!trusted && h.StaysWithServer())
 	})
+}
+
+// sameServer reports whether two URLs are valid and have the same scheme, host and port.
+func sameServer(a, b string) bool {
+	first, errFirst := url.Parse(a)
+	second, errSecond := url.Parse(b)
+	if errFirst != nil || errSecond != nil {
+		return false
+	}
+	return first.Scheme == second.Scheme && first.Host == second.Host
 }

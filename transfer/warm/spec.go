@@ -95,8 +95,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 // normalizeDownload validates the download template by applying it to a sample item.
 func normalizeDownload(s *Spec) *errcode.Error {
 	d := s.Download
-	if d.Direction == request.Upload || len(d.Mirrors) > 0 || d.HasChecksum() || d.Size != content.UnknownSize || !d.ContinueFrom.IsZero() || d.RemoveSource ||
-		d.CompletionGroup != "" || !d.Start.IsZero() || d.WhileAttached || len(d.Body) > 0 || !d.BodySource.IsZero() || (d.Method != "" && d.Method != "GET") {
+	if !appliesToAll(&d) {
 		return errcode.Invalid(errcode.Field, "download", "warm set template supports only options that apply to all downloads")
 	}
 	if !strings.HasSuffix(d.Destination.URL(), "/") {
@@ -121,4 +120,16 @@ func normalizeDownload(s *Spec) *errcode.Error {
 	d.Destination.Place = place.Of(strings.TrimSuffix(d.Destination.URL(), templateName))
 	s.Download = d
 	return nil
+}
+
+// appliesToAll reports whether a template has only options that apply to every download of a warm set.
+func appliesToAll(d *request.Spec) bool {
+	switch {
+	case d.Direction == request.Upload, d.RemoveSource, !d.OnlyReads(), d.HasBody(): // more than a download
+	case len(d.Mirrors) > 0, d.HasChecksum(), d.Size != content.UnknownSize, !d.ContinueFrom.IsZero(): // about one file
+	case d.CompletionGroup != "", !d.Start.IsZero(), d.WhileAttached: // about one run
+	default:
+		return true
+	}
+	return false
 }
