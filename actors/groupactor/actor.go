@@ -138,7 +138,12 @@ func (g *groupActor) Encode() (proto.Message, error) {
 
 // OnIdle reports whether the actor may be passivated. A group with members stays active to grant permits.
 func (g *groupActor) OnIdle() (bool, time.Time) {
-	return !g.exists || (g.complete && g.members.Len() == 0 && len(g.waitingReplies) == 0 && !g.counting), time.Time{}
+	if !g.exists {
+		return true, time.Time{}
+	}
+	empty := g.complete && g.members.Len() == 0
+	busy := len(g.waitingReplies) > 0 || g.counting
+	return empty && !busy, time.Time{}
 }
 
 func (g *groupActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {

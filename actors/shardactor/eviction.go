@@ -53,11 +53,14 @@ func (s *shard) evictRows() {
 
 // isEvictable reports whether the row can be rebuilt from the transfer's index entry.
 func (t *transferRow) isEvictable() bool {
-	busy := t.pid != nil || t.writing || t.joining || t.wakeQueued || t.unverified
+	switch {
+	case t.pid != nil, t.writing, t.joining, t.wakeQueued, t.unverified:
+		return false
+	}
 	// Keep the row if a client has been watching, because a transfer that runs only while a client is attached needs
 	// that information when it is retried.
 	followed := t.followed.Load() != nil && t.entry.Phase() != transfer.PhaseCompleted
-	return t.entry.IsSummary() && t.isUsable() && !busy && !followed
+	return t.entry.IsSummary() && t.isUsable() && !followed
 }
 
 // needsActor reports whether a finished record needs any action when its shard is loaded. A transfer does if its
@@ -133,7 +136,8 @@ func (s *shard) onVerified(ctx actor.Context, msg *recordsVerified) {
 func (s *shard) dropUnverified(l listed) bool {
 	t := s.transfers[l.entry.ID]
 	fault := l.entry.Fault
-	if t == nil || !t.needsRead() || (fault != nil && fault.Code != errcode.NotFound && fault.Code != errcode.Quarantined) {
+	conclusive := fault == nil || fault.Code == errcode.NotFound || fault.Code == errcode.Quarantined
+	if t == nil || !t.needsRead() || !conclusive {
 		return false
 	}
 	delete(s.transfers, l.entry.ID)

@@ -100,9 +100,14 @@ func (s *shard) onRetryJoin(ctx actor.Context, msg *retryJoin) {
 
 // joinIfNeeded adds a transfer to its completion group if this node owns it and it is not known to be a member yet.
 func (s *shard) joinIfNeeded(ctx actor.Context, t *transferRow) {
-	if t.otherOwner == nil && !t.entry.Joined && !t.entry.Terminal() && !s.leaving && t.entry.CompletionGroup() != "" {
+	if t.mayJoin() && !s.leaving && t.entry.CompletionGroup() != "" {
 		s.join(ctx, t)
 	}
+}
+
+// mayJoin reports whether the transfer is unfinished, belongs to this node, and has not joined a completion group.
+func (t *transferRow) mayJoin() bool {
+	return t.otherOwner == nil && !t.entry.Joined && !t.entry.Terminal()
 }
 
 // accept is called when a completion group accepts a transfer. It delivers any stashed requests, queues the transfer,
@@ -123,7 +128,7 @@ func (s *shard) accept(ctx actor.Context, t *transferRow) {
 // createdTwice handles a repeated create request for a transfer that may not have joined its completion group yet. It
 // holds the request until the group responds. It returns false if there is no need to wait.
 func (s *shard) createdTwice(ctx actor.Context, t *transferRow, msg *message.Create, sender *actor.PID) bool {
-	if t.writing || t.otherOwner != nil || t.entry.Joined || t.entry.Terminal() || t.adding {
+	if t.writing || !t.mayJoin() || t.adding {
 		return false
 	}
 	t.writing = true

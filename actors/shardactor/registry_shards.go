@@ -11,7 +11,6 @@ import (
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
-	"godwit/cluster/placement"
 	"godwit/transfer/errcode"
 )
 
@@ -113,7 +112,8 @@ func (run *shardRow) isRunBy(pid *actor.PID) bool { return run.pid != nil && run
 // if the node continues to run.
 func (r *registry) stopRequest() *message.StopAll {
 	self := r.topology.Member(r.self.Node)
-	if r.stopping || r.leaving || self == nil || self.Draining || self.State == placement.Draining {
+	draining := self == nil || self.IsDraining()
+	if r.stopping || r.leaving || draining {
 		return &message.StopAll{Grace: r.cfg.HandoverGrace}
 	}
 	return &message.StopAll{Grace: r.cfg.RebalanceGrace, NodeStays: true, Balancing: !self.Cordoned && self.Impairment == ""}

@@ -149,9 +149,12 @@ func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (found []*
 	for _, e := range s.cfg.Index.Shard(s.number) {
 		due := s.cfg.Started.Add(e.Expires)
 		switch t := s.transfers[e.ID]; {
-		case e.Finished().IsZero(), t == nil && !e.IsSummary(), t != nil && (!t.isUsable() || t.purged || t.unverified):
+		case e.Finished().IsZero(), t == nil && !e.IsSummary():
 			continue
-		case t != nil:
+		case t == nil: // the index has the time
+		case !t.isUsable(), t.purged, t.unverified:
+			continue
+		default:
 			due = t.due(now, s.cfg.Entities.Retention)
 		}
 		overdue := due.Before(now) || (crowded && e.EndedBefore(now.Add(-s.cfg.Entities.Retention.Period)))

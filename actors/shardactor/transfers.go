@@ -122,11 +122,16 @@ func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
 
 func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 	t, ok := s.transfers[msg.ID]
-	if !ok || s.leaving || !t.isUsable() || (t.entry.Group() != "" && !t.entry.HasPermit) {
+	if !ok || s.leaving || !t.mayStart() {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
 		return
 	}
 	s.deliver(ctx, t, msg, nil)
+}
+
+// mayStart reports whether the transfer is usable and has the permit of its group, if it needs one.
+func (t *transferRow) mayStart() bool {
+	return t.isUsable() && (t.entry.Group() == "" || t.entry.HasPermit)
 }
 
 // onBroken tells a transfer that its URL appears to be dead, restarting its actor if it was stopped between attempts.

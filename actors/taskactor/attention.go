@@ -14,7 +14,9 @@ func (t *taskActor) Attention() *errcode.Error { return t.state.Attention() }
 func (t *taskActor) logFailure(ev task.Event, before task.Phase) {
 	s := &t.state
 	_, interrupted := ev.(task.Interrupted)
-	if before != task.PhaseRunning || s.Phase == before || interrupted || s.Err == nil || s.Err.Code == errcode.TaskCanceled {
+	ended := before == task.PhaseRunning && s.Phase != before
+	failed := s.Err != nil && s.Err.Code != errcode.TaskCanceled
+	if !ended || !failed || interrupted {
 		return
 	}
 	trigger := slog.String("transfer", s.Transfer)

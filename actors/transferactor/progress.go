@@ -97,8 +97,14 @@ func (t *transferActor) usefulConnections() int {
 // another node, without starting again and without disturbing a reader.
 func (t *transferActor) resumable() bool {
 	s := &t.state
-	return s.Phase == transfer.PhaseRunning && !t.uploads() && t.anyNodeResumes() &&
-		len(s.Fallbacks) == 0 && !s.Spec.RandomAccess && !t.io.copiesFromLeader && t.takeover.isolation == nil
+	if s.Phase != transfer.PhaseRunning || t.uploads() {
+		return false
+	}
+	switch {
+	case len(s.Fallbacks) > 0, s.Spec.RandomAccess, t.io.copiesFromLeader, t.takeover.isolation != nil:
+		return false
+	}
+	return t.anyNodeResumes()
 }
 
 // anyNodeResumes reports whether any node could resume the transfer from its current position with a new request.
@@ -119,8 +125,16 @@ func (t *transferActor) pins() bool {
 	if phase := t.state.Phase; phase != transfer.PhaseRunning && phase != transfer.PhaseVerifying {
 		return false
 	}
-	silent := !t.uploads() && t.usesGet() && t.progress.firstResponse.run != t.run && t.run.OnWire() == 0 && time.Since(t.slot.granted) >= responseWait
-	return !silent && !t.anyNodeResumes()
+	return !t.sourceIsSilent() && !t.anyNodeResumes()
+}
+
+// sourceIsSilent reports whether a download with GET has waited a long time for its first response.
+func (t *transferActor) sourceIsSilent() bool {
+	if t.uploads() || !t.usesGet() {
+		return false
+	}
+	unanswered := t.progress.firstResponse.run != t.run && t.run.OnWire() == 0
+	return unanswered && time.Since(t.slot.granted) >= responseWait
 }
 
 // mayExpire reports whether a URL looks signed, and may therefore expire. A server may reject a new request for such a

@@ -102,7 +102,8 @@ func (t *transferActor) receive(ctx actor.Context) {
 func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
 	s := &t.state
 	small := s.Traits.ReadBack && s.Gen.Plan.Size <= s.Traits.PreferredPart
-	if t.buffer.flushing || !small || s.Phase != transfer.PhaseCompleting || s.Delivered || s.Spec.RemoveSource {
+	onlyFlushRemains := s.Phase == transfer.PhaseCompleting && !s.Delivered && !s.Spec.RemoveSource
+	if t.buffer.flushing || !small || !onlyFlushRemains {
 		return
 	}
 	select {
@@ -147,7 +148,8 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) tr
 		temporary := kind != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient
 		// A proxy may have rejected the request as too large. The next attempt uses a multipart upload.
 		mayBeTooLarge := kind == storage.ErrInvalid && large
-		if file != nil && !failed.Exists && (temporary || mayBeTooLarge || kind == storage.ErrMismatch) {
+		retryable := temporary || mayBeTooLarge || kind == storage.ErrMismatch
+		if file != nil && !failed.Exists && retryable {
 			failed.UploadLost = true // it must be fetched again
 		}
 		return failed

@@ -136,7 +136,9 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	// The previous actor stopped in the middle of an operation, so the operation must be restarted.
 	abandoned := !t.state.Phase.Terminal() && !t.state.Dormant()
 	// There is no need to take ownership of a finished transfer until it is modified.
-	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.args.Recovered || abandoned) {
+	ended := t.state.Phase.Terminal() && t.state.Dormant()
+	needsRecovery := !mine || t.args.Recovered || abandoned
+	if needsRecovery && !ended {
 		if !mine {
 			t.takeover.reason = msg.reason
 			t.cfg.Logger.Info("transfer claimed", slog.String("transfer", t.ID), slog.Uint64("epoch", t.stored.epoch),
@@ -202,10 +204,14 @@ func (t *transferActor) onlyProgressed() bool {
 func (t *transferActor) syncParts(ctx actor.Context) func(context.Context) {
 	up := t.state.Gen.Upload
 	resumesAfterReboot := t.state.Gen.Discarded == 0 // a new reader needs the discarded bytes
-	if !t.io.partsKnown || !resumesAfterReboot || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
+	ending := t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting
+	if !t.io.partsKnown || !resumesAfterReboot || ending {
 		return func(context.Context) {}
 	}
 	stored := t.state.Gen.Ledger.Bytes()
+	if up == (transfer.UploadRef{}) || stored == 0 {
+		return func(context.Context) {}
+	}
 	if t.onlyProgressed() && t.io.flushed > 0 && stored-t.io.flushed < transfer.CheckpointBytes {
 		return func(context.Context) {} // after a reboot, the store verifies the parts that were not flushed
 	}

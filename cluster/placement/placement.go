@@ -25,7 +25,7 @@ func Eligible(members []Member) []Member {
 	for _, m := range members {
 		r := rank(&m)
 		switch {
-		case !m.Serves() || m.State == Draining || m.Draining:
+		case !m.Serves() || m.IsDraining():
 		case r < best:
 			best = r
 			eligible = append(eligible[:0], m)

@@ -59,6 +59,9 @@ func (m *Member) Serves() bool { return m.State != Dead && !m.Gone }
 // Reachable reports whether the member is serving and is not suspected of having failed.
 func (m *Member) Reachable() bool { return m.Serves() && m.State != Suspect }
 
+// IsDraining reports whether the member's role or its state says that it is draining.
+func (m *Member) IsDraining() bool { return m.Draining || m.State == Draining }
+
 // Topology is one node's snapshot of the cluster membership. It determines which node should own each shard, not which
 // node actually does. A Topology and its members are immutable; copy a member to change it.
 type Topology struct {

@@ -44,11 +44,9 @@ func (f *fetcher) working() int {
 
 // reply sends the next assignment to a worker that finished a part.
 func (f *fetcher) reply(m advance, next int, ok bool) {
-	_, hasReadAhead := f.nextReadAhead()
-	isRest := m.worker.wanted.Load() < 0
-	tooMany := isRest && (f.working() > f.target() || (hasReadAhead && f.working() > 1 && !f.isReadAhead(next)))
+	tooMany := f.isSurplus(m.worker, next)
 	mayWait := ok && f.isBeyondWindow(next)
-	if ok && (f.ended || f.run.finishing.Load() || m.worker.retired.Load() || tooMany || f.isOffered(next) || (mayWait && f.mustYield(next))) {
+	if ok && (tooMany || f.mustStopBefore(m.worker, next, mayWait)) {
 		f.dispatcher.Release(m.worker.id)
 		ok = false
 	}
@@ -60,6 +58,29 @@ func (f *fetcher) reply(m advance, next int, ok bool) {
 	work := f.assign(next, f.dispatcher.Last(m.worker.id))
 	work.mayWait = mayWait
 	m.worker.next <- work
+}
+
+// mustStopBefore reports whether a worker must stop instead of going on to the next part. mayWait is set if that part is
+// beyond the window.
+func (f *fetcher) mustStopBefore(w *worker, next int, mayWait bool) bool {
+	switch {
+	case f.ended, f.run.finishing.Load(), w.retired.Load(), f.isOffered(next):
+		return true
+	}
+	return mayWait && f.mustYield(next)
+}
+
+// isSurplus reports whether a worker that no reader waits for exceeds the target, or should make room for a part that a
+// reader will need sooner than next.
+func (f *fetcher) isSurplus(w *worker, next int) bool {
+	if w.wanted.Load() >= 0 {
+		return false
+	}
+	if f.working() > f.target() {
+		return true
+	}
+	_, hasReadAhead := f.nextReadAhead()
+	return hasReadAhead && f.working() > 1 && !f.isReadAhead(next)
 }
 
 // measure records how long a worker took to fetch its last part.

@@ -156,10 +156,18 @@ func (f *fetcher) adjust() {
 		// All in-flight parts are waiting for the store, so another connection would only fill its socket buffers.
 		return
 	}
-	if f.ended || f.total >= 0 || f.run.ctx.Err() != nil || f.run.finishing.Load() || (time.Now().Before(f.coolUntil) && len(f.workers) > 0) {
+	if f.total >= 0 || !f.mayConnect() {
 		return
 	}
 	for len(f.workers) < f.damper.limit(f.target(), time.Now()) && f.startNext() {
 	}
 	f.startHandoff()
+}
+
+// mayConnect reports whether the run continues and is not pausing after a failed connection.
+func (f *fetcher) mayConnect() bool {
+	if f.ended || f.run.ctx.Err() != nil || f.run.finishing.Load() {
+		return false
+	}
+	return len(f.workers) == 0 || !time.Now().Before(f.coolUntil)
 }

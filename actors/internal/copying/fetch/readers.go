@@ -230,7 +230,7 @@ func (f *fetcher) fetchFrom(offset int64) {
 		}
 	}
 	switch {
-	case f.ended || !f.Gen.Resumable || offset >= f.Gen.Plan.Size || f.run.ctx.Err() != nil || f.run.finishing.Load() || (time.Now().Before(f.coolUntil) && len(f.workers) > 0):
+	case !f.mayConnect(), !f.Gen.Resumable, offset >= f.Gen.Plan.Size:
 		return
 	case len(f.workers) >= f.maxWorkers()+f.spareWorkers():
 		return

@@ -415,7 +415,10 @@ func (w *worker) isDue() bool {
 	_, size := w.Gen.Plan.Part(w.part)
 	enough := max(minStored, size/maxSteps)
 	leaves := w.retired.Load() && (w.displaced.Load() || !w.completesSoon())
-	return w.run.finishing.Load() || leaves || (w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval)
+	if w.run.finishing.Load() || leaves {
+		return true
+	}
+	return w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval
 }
 
 // completesSoon reports whether the part is almost complete. If so, stopping early may save nothing, because closing

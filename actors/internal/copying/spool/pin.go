@@ -213,7 +213,10 @@ func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
 
 // Owns reports whether the source was spooled exclusively for this transfer.
 func (s *Spool) Owns(spec *request.Spec) bool {
+	if !spec.Outgoing.Spooled || s.Folder == "" {
+		return false
+	}
 	name, below := strings.CutPrefix(spec.Source.URL(), s.Folder)
-	return spec.Outgoing.Spooled && s.Folder != "" && below &&
-		name != "" && !strings.Contains(name, "/") && namespace.Of(name) == namespace.Of(spec.ID)
+	inFolder := below && name != "" && !strings.Contains(name, "/")
+	return inFolder && namespace.Of(name) == namespace.Of(spec.ID)
 }

@@ -45,7 +45,9 @@ func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known conte
 		found, err := in.inspect(hostgate.BeforeGET(ctx), head, known, 0)
 		// Skip the GET if the HEAD response was enough. Always skip it for SFTP: opening the file would reveal nothing
 		// more, and some servers delete a file once it has been read.
-		if err == nil && (spec.Source.Scheme().SSH || found.Unchanged || found.Name != "" || (!known.Empty() && !found.Validator.Empty())) {
+		canCompare := !known.Empty() && !found.Validator.Empty()
+		enough := found.Unchanged || found.Name != "" || canCompare
+		if err == nil && (enough || spec.Source.Scheme().SSH) {
 			return found, nil
 		}
 	}

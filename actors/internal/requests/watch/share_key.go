@@ -27,7 +27,7 @@ func keyOf(s *transfer.State) []byte {
 		return nil
 	case !spec.Source.Scheme().OverHTTP():
 		return nil
-	case spec.Method != "" && spec.Method != http.MethodGet, len(spec.Body) > 0, !spec.BodySource.IsZero():
+	case spec.Method != "" && spec.Method != http.MethodGet, spec.HasBody():
 		return nil
 	case !spec.Source.Account.IsZero(), spec.Source.Network.Certificate != "", slices.ContainsFunc(spec.Source.Headers, isPrivate):
 		return nil

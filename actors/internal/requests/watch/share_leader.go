@@ -110,6 +110,9 @@ func (s *source) isUseful(l *transfer.State, store backend.PartWriter) bool {
 
 // hasSameContent reports whether a leader's content matches the origin's response.
 func hasSameContent(g *transfer.Generation, answer *backend.Response) bool {
-	return answer != nil && !g.Mixed && g.Plan.PartSize <= maxPart && g.Plan.Size == answer.Size &&
-		g.Validator.Strong() && g.Validator.Same(answer.Validator)
+	if answer == nil || g.Mixed || g.Plan.PartSize > maxPart {
+		return false
+	}
+	sameVersion := g.Validator.Strong() && g.Validator.Same(answer.Validator)
+	return sameVersion && g.Plan.Size == answer.Size
 }

@@ -127,7 +127,9 @@ func newBalancer() *balancer {
 
 // active reports whether load balancing is in progress.
 func (b *balancer) active(now time.Time) bool {
-	return b.anyBusy || b.straggler != "" || len(b.leaving) > 0 || b.freed != [moveTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
+	uneven := b.anyBusy || b.straggler != ""
+	moving := len(b.leaving) > 0 || now.Before(b.movingUntil.Add(tickInterval))
+	return uneven || moving || b.freed != [moveTicks]freedSlots{}
 }
 
 // balance reports this node's load and moves shards to other nodes if necessary.
@@ -336,9 +338,13 @@ func (s *slots) idleShardMoves(now time.Time) (moves []placement.Move) {
 		_, leaving := s.balancer.leaving[shard]
 		_, refused := s.balancer.refused[shard]
 		home := s.coordinator.topology.Member(s.proposed[shard])
+		homeAvailable := home != nil && home.Name != s.cfg.Node && home.State == placement.Alive
+		if leaving || refused || !homeAvailable {
+			continue
+		}
 		// Once one shard is due to be returned, also return those that have been idle for half as long, so that a
 		// single write moves them all.
-		if idle := now.Sub(st.used); idle >= returnAfter/2 && !leaving && !refused && home != nil && home.Name != s.cfg.Node && home.State == placement.Alive {
+		if idle := now.Sub(st.used); idle >= returnAfter/2 {
 			moves = append(moves, placement.Move{Shard: shard, To: home.Name})
 			due = due || idle >= returnAfter
 		}

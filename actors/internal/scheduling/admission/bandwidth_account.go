@@ -68,10 +68,12 @@ func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64
 		a.periodStart = start
 		a.reserved = min(a.reserved, 0)
 	}
+	idle := time.Since(a.lastUse) > idleTimeout
+	hasEnough := a.reserved > 0 && a.reserved >= a.reservation/2
 	switch {
-	case last, a.reserved > 0 && time.Since(a.lastUse) > idleTimeout:
+	case last, idle && a.reserved >= 0:
 		return -a.reserved
-	case (a.reserved > 0 && a.reserved >= a.reservation/2) || a.lastUse.IsZero() || (a.reserved == 0 && time.Since(a.lastUse) > idleTimeout):
+	case hasEnough, a.lastUse.IsZero():
 		return 0
 	}
 	a.adaptReservation(b.Bytes - used)

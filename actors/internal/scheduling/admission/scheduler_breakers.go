@@ -41,7 +41,10 @@ func (s *scheduler) blockingBreaker(e *waiter) *breaker {
 	// whole host for minutes. It also does not delay a job whose URL looks broken, because confirming many broken URLs
 	// one probe at a time would take days.
 	b := s.breakers.byKey[s.breakers.lastFailure[r.ID].key]
-	if b == nil || b.state == breakerClosed || e.retryAt.IsZero() || s.lists.looksBroken(r.ID) || s.abandonErr(r, false) != nil {
+	if b == nil || b.state == breakerClosed {
+		return nil
+	}
+	if e.retryAt.IsZero() || s.lists.looksBroken(r.ID) || s.abandonErr(r, false) != nil {
 		return nil
 	}
 	return b

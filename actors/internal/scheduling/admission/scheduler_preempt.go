@@ -185,10 +185,14 @@ func (s *scheduler) pickOverShareVictim(f shortfall, now time.Time) []*runningJo
 	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
 	for _, c := range f.claims {
 		found := s.pickVictim(now, func(g *runningJob) bool {
+			if g.ns.name != c.name || c.excess() <= 0 {
+				return false
+			}
 			// Let a namespace's only job run for a while before stopping it, so that namespaces take turns when there
 			// are more namespaces than slots.
 			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
-			return g.ns.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
+			makesRoom := f.host == "" || g.Host == f.host
+			return turnIsOver && g.interruptible() && makesRoom
 		})
 		if found != nil {
 			return found

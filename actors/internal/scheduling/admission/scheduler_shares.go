@@ -245,8 +245,12 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 // hasSameShare reports whether two jobs are alike in everything that determines their connection limit, so that if the
 // limit of one is unchanged, that of the other is too.
 func (g *runningJob) hasSameShare(o *runningJob) bool {
-	return g.ns == o.ns && g.host == o.host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
-		g.open == o.open && g.announced.Connections == o.announced.Connections
+	if g.ns != o.ns || g.host != o.host {
+		return false
+	}
+	sameUse := g.idle == o.idle && g.open == o.open
+	sameLimits := g.maxConnections() == o.maxConnections() && g.announced.Connections == o.announced.Connections
+	return sameUse && sameLimits
 }
 
 // onConnectionsClosed releases the connections that a job closed and reports whether there were any.

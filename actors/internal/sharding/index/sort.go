@@ -42,7 +42,10 @@ func (k Kind) matches(q *Query) bool {
 	if q.TopLevel && k.Nested {
 		return false
 	}
-	return q.Includes(k.Namespace) && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)) && (q.Direction == "" || q.Direction == k.Direction)
+	if q.Direction != "" && q.Direction != k.Direction {
+		return false
+	}
+	return q.Includes(k.Namespace) && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status))
 }
 
 // wantsAttention reports whether a query selects entries with the given attention code; see [attentionOf].

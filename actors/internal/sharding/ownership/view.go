@@ -40,7 +40,7 @@ func (mgr *Manager) view(ctx context.Context, t *placement.Topology) (v *view, r
 
 	self := t.Member(mgr.cfg.Self.Node)
 	retains := self != nil && t.Retains(self)
-	leaving := self == nil || self.Draining || (self.Cordoned && !retains) || self.State == placement.Draining
+	leaving := self == nil || self.IsDraining() || (self.Cordoned && !retains)
 	sidelined := map[string]bool{}
 	ineligible := map[Owner]bool{}
 	eligible := placement.Eligible(t.Members)
