@@ -31,7 +31,10 @@ func (m *machine) foundNothing(index plan.Table) bool {
 // with Run.Err set, and is then aborted again.
 func (m *machine) removesAfterFailure() bool {
 	run := m.Last()
-	if m.Work.Ending != StatusFailed || run.Err == nil || !m.Spec.RemoveSource || run.DryRun {
+	if m.Work.Ending != StatusFailed || run.Err == nil {
+		return false
+	}
+	if !m.Spec.RemoveSource || run.DryRun {
 		return false
 	}
 	if steps := m.Spec.FinalSteps(); slices.Index(steps, run.Step) >= slices.Index(steps, plan.StepRemove) {

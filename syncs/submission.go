@@ -84,7 +84,9 @@ func (m *machine) noteInterruption() {
 // hasWholeRunLeft reports whether an unfinished run covers all paths.
 func (s *State) hasWholeRunLeft() bool {
 	active := s.Active()
-	return (s.Queued && !s.QueuedScope.Partial) || (active != nil && !active.Partial)
+	wholeQueued := s.Queued && !s.QueuedScope.Partial
+	wholeActive := active != nil && !active.Partial
+	return wholeQueued || wholeActive
 }
 
 // updateSubmission is called when a run finishes. It updates [plan.Submission.FirstRun], which determines the copies

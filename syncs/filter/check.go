@@ -14,7 +14,7 @@ const maxComparisons = 1 << 20
 // checkLimits rejects size and age limits that no file can satisfy.
 func (f *Filter) checkLimits() *errcode.Error {
 	switch {
-	case f.MinSize < 0 || f.MaxSize < 0 || f.MinAge < 0 || f.MaxAge < 0:
+	case min(f.MinSize, f.MaxSize) < 0 || min(f.MinAge, f.MaxAge) < 0:
 		return errcode.Invalid(errcode.Filter, "filter", "sizes and ages must not be negative")
 	case f.MaxSize > 0 && f.MinSize > f.MaxSize:
 		return errcode.Invalid(errcode.Filter, "filter.minSize", "the minimum size is greater than the maximum size")

@@ -90,7 +90,8 @@ func (s *Store) SplitPoints(table plan.Table) backend.SplitPoints {
 // walk calls visit for the selected references at every level of the tree, until visit returns false.
 func (s *Store) walk(ctx context.Context, table plan.Table, q Query, visit func(plan.PageRef, error) bool) bool {
 	for _, ref := range table {
-		if (q.After != "" && ref.Last <= q.After) || (q.Where != nil && !q.Where(ref.Counts)) {
+		passed := q.After != "" && ref.Last <= q.After
+		if passed || (q.Where != nil && !q.Where(ref.Counts)) {
 			continue
 		}
 		var below plan.Table

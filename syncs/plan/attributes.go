@@ -10,7 +10,8 @@ import (
 
 // SetsModes reports whether the sync may change the permissions of existing destination files.
 func (r *Rules) SetsModes() bool {
-	return r.Perms || (r.SourceScheme.HasModes() && (r.DestinationScheme.IsLocal() || r.DestinationScheme.Chmods))
+	canChmod := r.DestinationScheme.IsLocal() || r.DestinationScheme.Chmods
+	return r.Perms || (r.SourceScheme.HasModes() && canChmod)
 }
 
 // SourceModeChanged reports whether a source file's permissions differ from those that an earlier run recorded.

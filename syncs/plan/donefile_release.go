@@ -53,8 +53,9 @@ func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	var paths []string
 	for i := range entries {
 		e := &entries[i]
-		due := (step == StepCopyDone && e.isWaitingDoneFile()) || (step == StepRemoveDone && e.removable())
-		if due && r.Filter.Done.Matches(e.Path) {
+		copies := step == StepCopyDone && e.isWaitingDoneFile()
+		removes := step == StepRemoveDone && e.removable()
+		if (copies || removes) && r.Filter.Done.Matches(e.Path) {
 			release.fileSets[e.Path] = &fileSet{entry: e}
 			paths = append(paths, e.Path)
 		}

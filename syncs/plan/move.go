@@ -167,5 +167,8 @@ func (c *Counts) countMove(e *Entry, run int64) {
 
 // renamesLink reports whether e is a symlink that is moved by renaming it.
 func (r *Rules) renamesLink(e *Entry) bool {
-	return r.Renames && r.Links == "" && e.Source.Kind == content.Link && e.Destination == nil
+	if !r.Renames || r.Links != "" {
+		return false
+	}
+	return e.Source.Kind == content.Link && e.Destination == nil
 }

@@ -84,7 +84,8 @@ func (r *Rules) CopyMayBeGone(e *Entry) bool {
 	// The Announced flag is set before the notification is actually sent, so it cannot be trusted until the next run.
 	// Marker files are an exception, because they are removed only after all notifications are sent.
 	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path)
-	return terms.allowed && (r.Outbox || (!terms.needsCopy && eventEnded))
+	released := !terms.needsCopy && eventEnded
+	return terms.allowed && (r.Outbox || released)
 }
 
 // Delivered reports whether the file has reached the recipient and must not be copied again.
@@ -108,7 +109,10 @@ func (r *Rules) MustProveCopy(e *Entry, found *content.Version) bool {
 }
 
 func (e *Entry) removable() bool {
-	return e.IsRemoving() || (e.IsInSync() && removalRules[e.state()].allowed && !e.Synced.Superseded)
+	if e.IsRemoving() {
+		return true
+	}
+	return e.IsInSync() && removalRules[e.state()].allowed && !e.Synced.Superseded
 }
 
 // IsRemoving reports whether the source's removal is pending. After an interruption, the source may be renamed or gone.

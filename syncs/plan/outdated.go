@@ -16,7 +16,8 @@ import (
 // frequently changing file fail or overwrite its own backup, or would upload every file again.
 func (s *Spec) MayListAgain() bool {
 	overwritesBackups := (s.BackupDir != "" || s.BackupSuffix != "") && !strings.Contains(s.BackupSuffix, timeVariable)
-	return !s.DeliversOnce() && s.IfExists != request.IfExistsFail && !overwritesBackups && !s.Rewrites()
+	mayFail := s.DeliversOnce() || s.IfExists == request.IfExistsFail
+	return !mayFail && !overwritesBackups && !s.Rewrites()
 }
 
 // noteListedSize records the size that a web server listed for a file that is about to be requested.

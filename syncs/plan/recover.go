@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"time"
 
 	"godwit/transfer/content"
@@ -42,7 +43,7 @@ func (e *Entry) writeMayHaveSucceeded() bool { return e.Action != NoAction || e.
 
 // isUnfinished reports whether e still needs to be copied and is not blocked by a name conflict.
 func (e *Entry) isUnfinished() bool {
-	open := e.Action != NoAction || e.Outcome == Vanished || e.Outcome == Failed || e.Outcome == Ignored
+	open := e.Action != NoAction || slices.Contains([]Outcome{Vanished, Failed, Ignored}, e.Outcome)
 	return open && e.Source != nil && !e.Blocked()
 }
 
@@ -50,7 +51,10 @@ func (e *Entry) foundOtherFile() bool { return e.Err != nil && e.Err.Code == err
 
 // MayHaveWritten reports whether the file found at the destination could be the result of copying e. found may be nil.
 func (e *Entry) MayHaveWritten(found *content.Version) bool {
-	if found == nil || !mayBeEqual(e.Source, found) || (e.Destination != nil && resembles(e.Destination, found)) {
+	if found == nil || !mayBeEqual(e.Source, found) {
+		return false
+	}
+	if e.Destination != nil && resembles(e.Destination, found) {
 		return false
 	}
 	bothLocal := !e.Source.Changed.IsZero() && !found.Changed.IsZero()

@@ -55,7 +55,10 @@ func (r *reader) declines(e *plan.Entry) bool {
 // the case if the destination is too old to be a copy of the source, and the source's content could not be saved if the
 // files differ.
 func (r *reader) comparisonMayLose(e *plan.Entry) bool {
-	if e.Action != plan.Verify || e.Destination == nil || r.policy.mayExtend(e) || !r.described.NewerThan(e.Destination) {
+	if e.Action != plan.Verify || e.Destination == nil {
+		return false
+	}
+	if r.policy.mayExtend(e) || !r.described.NewerThan(e.Destination) {
 		return false
 	}
 	return !r.rules.MayReplace() || e.Source.Size > plan.LargeFile

@@ -58,7 +58,9 @@ func (p *pair) checkDestruction() error {
 	if err := filetree.Safeguard(plan.Destruction{Root: destroysInRoot(p.spec, p.source, p.destination)}); err != nil {
 		return err
 	}
-	if (p.spec.RemoveSource && p.source.hasTwoMeanings()) || (p.spec.Delete != "" && p.destination.hasTwoMeanings()) {
+	unclearRemoval := p.spec.RemoveSource && p.source.hasTwoMeanings()
+	unclearDeletion := p.spec.Delete != "" && p.destination.hasTwoMeanings()
+	if unclearRemoval || unclearDeletion {
 		return filetree.ErrLeavesName()
 	}
 	return nil
@@ -66,7 +68,10 @@ func (p *pair) checkDestruction() error {
 
 // destroysInRoot reports whether the folder in which the sync removes files is the local root folder.
 func destroysInRoot(spec *plan.Spec, source, destination *side) bool {
-	return (spec.RemoveSource && source.IsRoot()) || (spec.Delete != "" && destination.IsRoot())
+	if spec.RemoveSource && source.IsRoot() {
+		return true
+	}
+	return spec.Delete != "" && destination.IsRoot()
 }
 
 // linkName returns the folder's name if it is a symlink, or "" otherwise. A file root or a remote's top-level folder
@@ -92,5 +97,6 @@ func (x *side) linkName(ctx context.Context) (name string, err error) {
 // hasTwoMeanings reports whether x's path is ambiguous, so that the server might list one folder but remove files from
 // another. For example, ProFTPD resolves "symlink/.." differently for changing directories than for other commands.
 func (x *side) hasTwoMeanings() bool {
-	return x.Scheme.ServesFiles() && !x.Scheme.SSH && !x.Scheme.OverHTTP() && filetree.LeavesName(x.Root.Path())
+	isFTP := x.Scheme.ServesFiles() && !x.Scheme.SSH && !x.Scheme.OverHTTP()
+	return isFTP && filetree.LeavesName(x.Root.Path())
 }

@@ -43,7 +43,8 @@ func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 		}
 		// The size is unknown if the listing omits it and the response is compressed. Use the size from the index, or
 		// every run would copy the file again.
-		if info.Decoded && source.Size < 0 && e.Synced != nil && e.Synced.Source.Compare(source) == content.Equal {
+		lacksSize := info.Decoded && source.Size < 0
+		if lacksSize && e.Synced != nil && e.Synced.Source.Compare(source) == content.Equal {
 			source.Size = e.Synced.Source.Size
 		}
 	}

@@ -155,7 +155,8 @@ func (c *copier) lookAgain(ctx context.Context, e *plan.Entry) error {
 // names, so a delayed write may still truncate a file after it was checked.
 func (x *side) isTruncated(written content.Version, sent int64) bool {
 	hasSize := written.Size > 0 || (written.Size == 0 && !x.Scheme.SSH) // SFTP may report 0 for an unknown size
-	return x.Scheme.ServesFiles() && !x.inPlace && hasSize && written.Size < sent
+	short := hasSize && written.Size < sent
+	return short && x.Scheme.ServesFiles() && !x.inPlace
 }
 
 // written returns the version of a file of the given size whose write the destination just confirmed. For an outbox it
