@@ -470,7 +470,8 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 func (m *machine) canContinue() bool {
 	if m.uploads() {
 		// A presigned S3 upload was created by the user and cannot be recreated, so always keep it.
-		return m.Session.Protocol == outgoing.ProtocolS3 || m.Session.Exposed || (m.Session.Protocol.Resumes() && m.Session.Bytes() > 0)
+		hasPartial := m.Session.Protocol.Resumes() && m.Session.Bytes() > 0
+		return m.Session.Protocol == outgoing.ProtocolS3 || m.Session.Exposed || hasPartial
 	}
 	return m.Gen.Resumable && m.Gen.Ledger.Bytes() > 0
 }

@@ -28,7 +28,8 @@ func (s *State) KeepsEqual() bool {
 	isFirst := s.Attempts == 0 // otherwise each attempt during an outage would read the old file again
 	expectsResult := s.Gen.Stored != "" && !spec.RemoveSource
 	mayKeep := expectsResult || (spec.OfApplication() && toFile && onlyContent)
-	return mayKeep && spec.IfExists != request.IfExistsSkip && spec.HasChecksum() && isFirst
+	compares := spec.IfExists != request.IfExistsSkip && spec.HasChecksum()
+	return mayKeep && compares && isFirst
 }
 
 // comparesFirst reports whether a download looks for an identical destination before it opens its source. A pipe always

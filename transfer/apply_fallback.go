@@ -132,7 +132,7 @@ func (m *machine) asksWhole() bool {
 // askedWhole reports whether the last request had no Range header.
 func (m *machine) askedWhole() bool {
 	last := len(m.History) - 1
-	return (last >= 0 && m.History[last].Whole) || (m.Spec.Method != "" && m.Spec.Method != http.MethodGet)
+	return (last >= 0 && m.History[last].Whole) || !m.Spec.OnlyReads()
 }
 
 // LoginRefused returns the time of the last request whose credentials were rejected by the server or a proxy. It
@@ -173,7 +173,7 @@ func (m *machine) partRefused(err *errcode.Error) bool {
 // refusesParts reports whether err means that the server responded to a range request but did not send the requested
 // range.
 func refusesParts(err *errcode.Error) bool {
-	return err.Status != 0 || err.Code == errcode.RangeIgnored || err.Code == errcode.Range || err.Code == errcode.OtherCopy
+	return err.Status != 0 || slices.Contains([]errcode.Code{errcode.RangeIgnored, errcode.Range, errcode.OtherCopy}, err.Code)
 }
 
 // requestWhole requests the whole content because a request for a range failed.

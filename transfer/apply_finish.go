@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"net/http"
 	"slices"
 	"time"
 
@@ -76,7 +75,7 @@ func (m *machine) mismatched(err *errcode.Error) {
 // gets none if a mirror can be tried instead, if the request may have side effects, or if a pipe already received it.
 func (m *machine) mayFetchAgain() bool {
 	spec := &m.Spec
-	isRead := spec.Method == "" || spec.Method == http.MethodGet || spec.BetweenServers()
+	isRead := spec.OnlyReads() || spec.BetweenServers()
 	repeatable := isRead && spec.Source.Scheme().OverNetwork() && spec.WindowSize == 0
 	return repeatable && spec.Retries > 0 && m.Changes == 0 && m.usableSources() == 1
 }

@@ -35,8 +35,8 @@ func (s *State) actsAgain() bool {
 	if s.Spec.Direction == request.Upload && s.Session.Protocol == "" { // only a probe has been sent
 		return false
 	}
-	method := s.Spec.Method
-	return method != "" && method != http.MethodGet && method != http.MethodHead && !s.repeatable()
+	safe := s.Spec.OnlyReads() || s.Spec.Method == http.MethodHead
+	return !safe && !s.repeatable()
 }
 
 // GivesUpAt returns the time at which the transfer will fail if it is still retrying only because of its RetryFor

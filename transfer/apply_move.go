@@ -181,7 +181,8 @@ func (m *machine) forgetDelivery() {
 // made for a is good enough for b to remove its source.
 func sameMove(a, b *request.Spec) bool {
 	sameChecks := a.Size == b.Size && slices.Equal(a.Checksums(), b.Checksums())
-	return b.RemoveSource && a.Source.Place == b.Source.Place && SameRequest(a, b) && sameChecks
+	movesSameSource := b.RemoveSource && a.Source.Place == b.Source.Place
+	return movesSameSource && SameRequest(a, b) && sameChecks
 }
 
 // errSourceLeft returns the error for a move that gave up removing its source after a transient error.

@@ -384,9 +384,10 @@ func (m *machine) redirectSending(url string) {
 	s := &m.Session
 	origin := place.OriginOf(url) != place.OriginOf(m.Spec.Destination.URL())
 	path := place.RedactURL(url) != place.RedactURL(m.Spec.Destination.URL())
-	tiedToOrigin := s.Protocol != outgoing.ProtocolS3
 	tiedToPath := s.Protocol == outgoing.ProtocolRange || place.SchemeOf(url).ServesFiles()
-	if (origin && tiedToOrigin) || (path && tiedToPath) {
+	losesOrigin := origin && s.Protocol != outgoing.ProtocolS3
+	losesPath := path && tiedToPath
+	if losesOrigin || losesPath {
 		m.dropSession()
 	}
 	if m.Spec.Outgoing.InPlace && path {

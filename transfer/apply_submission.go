@@ -40,7 +40,8 @@ func (m *machine) onRepeated() {
 		m.persist()
 	}
 	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
-	if mayDestroy && !m.Phase.Terminal() && (m.Delayed || m.Spec.RetryFor > 0) {
+	mayBeLate := m.Delayed || m.Spec.RetryFor > 0
+	if mayDestroy && mayBeLate && !m.Phase.Terminal() {
 		m.SubmittedAt = m.c.Now
 		m.persist()
 	}

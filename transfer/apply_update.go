@@ -11,7 +11,7 @@ import (
 )
 
 func (m *machine) onUpdate(ev Update) *errcode.Error {
-	if (m.Phase.Terminal() && m.Phase != PhaseFailed && !ev.onlyJoins()) || m.Purging {
+	if m.Purging || (m.endedForGood() && !ev.onlyJoins()) {
 		return m.conflict("change", "already finished")
 	}
 	if ev.changesRequest() && m.active() {
@@ -72,6 +72,9 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	return nil
 }
 
+// endedForGood reports whether the transfer is finished and cannot be retried.
+func (m *machine) endedForGood() bool { return m.Phase.Terminal() && m.Phase != PhaseFailed }
+
 // canTakeNameFrom reports whether a new URL may also rename the file. Partial data is stored under the present name.
 func (m *machine) canTakeNameFrom(url *string) bool {
 	return url != nil && place.SchemeOf(*url).TakesHTTPOptions() && m.Spec.CanNameLater() && !m.hasPlan()
@@ -79,7 +82,7 @@ func (m *machine) canTakeNameFrom(url *string) bool {
 
 // onRenew applies new credentials, unless the transfer is active or will never run again.
 func (m *machine) onRenew(ev Renew) {
-	if m.active() || (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging {
+	if m.active() || m.endedForGood() || m.Purging {
 		return
 	}
 	old := m.Spec

@@ -30,7 +30,8 @@ func (m *machine) countWaste() bool {
 func (m *machine) keepsWaiting() bool {
 	rest := m.NotBefore.Sub(m.c.Now)
 	wasInterrupted := m.held() && slices.Equal(m.Pauses, []PauseReason{PauseSystemPolicy})
-	return m.Slowed && wasInterrupted && 0 < rest && rest <= errcode.WastePause
+	withinPause := 0 < rest && rest <= errcode.WastePause
+	return m.Slowed && wasInterrupted && withinPause
 }
 
 // waitError returns the error that an overdue transfer reports.

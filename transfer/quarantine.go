@@ -53,7 +53,10 @@ func (Survived) event()   {}
 // Suspicion.OnTrial is set.
 func (s *State) NextTrial() (delay time.Duration, needed bool) {
 	n := s.Suspicion.Deaths - suspectAfter
-	if n < 0 || n >= len(trialDelays) || s.Suspicion.OnTrial || !s.acceptsSlot() {
+	if n < 0 || n >= len(trialDelays) {
+		return 0, false
+	}
+	if s.Suspicion.OnTrial || !s.acceptsSlot() {
 		return 0, false
 	}
 	return trialDelays[n], true
@@ -109,7 +112,7 @@ func (m *machine) countDeath(died bool) {
 		s.Bytes = max(s.Bytes, m.transferredBytes())
 	}
 	s.OnTrial = false
-	if died && m.Phase == PhaseFailed && m.Err != nil && m.Err.Code == errcode.Quarantined {
+	if died && m.failedWith(errcode.Quarantined) {
 		// The node died while this transfer was already quarantined, so skip the transfer's cleanup. It could crash
 		// nodes just as the transfer did, which would be worse than leaving data behind.
 		m.Garbage = nil

@@ -115,7 +115,8 @@ func (s *State) mustFinish() bool {
 	progresses := !s.Stalled && (s.Spec.RemoveSource || s.Spec.IgnoreSize)
 	out := &s.Spec.Outgoing
 	isOneRequest := s.Session.Protocol == outgoing.ProtocolPut || s.Session.Protocol == outgoing.ProtocolPost
-	mayRepeat := s.Spec.Method == http.MethodPut || s.Spec.Method == http.MethodDelete || out.IdempotencyKey != "" || out.RepeatUnsafe
+	idempotent := s.Spec.Method == http.MethodPut || s.Spec.Method == http.MethodDelete
+	mayRepeat := idempotent || out.IdempotencyKey != "" || out.RepeatUnsafe
 	return progresses || (isOneRequest && !mayRepeat)
 }
 

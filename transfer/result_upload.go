@@ -84,8 +84,10 @@ func PinnedSource(spec *request.Spec) current.Source {
 // sources at their current versions. If the upload may already have reached the server, only size and modification time
 // are compared, because a chmod alone changes a file's ETag.
 func (s *State) SendsOtherVersion(now *request.Spec) bool {
-	ignoresTags := s.Phase == PhaseFailed && s.Err != nil && s.Err.Code == errcode.MaybeDuplicate
+	ignoresTags := s.failedWith(errcode.MaybeDuplicate)
 	return !slices.EqualFunc(s.Spec.Content(), now.Content(), func(a, b request.Segment) bool {
-		return a.Pin.Size == b.Pin.Size && a.Pin.Modified.Equal(b.Pin.Modified) && (ignoresTags || a.Pin.ETag == b.Pin.ETag)
+		sameSizeAndTime := a.Pin.Size == b.Pin.Size && a.Pin.Modified.Equal(b.Pin.Modified)
+		sameTag := ignoresTags || a.Pin.ETag == b.Pin.ETag
+		return sameSizeAndTime && sameTag
 	})
 }

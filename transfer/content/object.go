@@ -147,7 +147,9 @@ func (o *Object) LeftBehind(d Distance, copied *Object, user textproto.MIMEHeade
 	losesKey := d > WithinBucket && d < ToFile && o.Key != "" && copied.Key == ""
 	losesEncryption := d == WithinServer && o.Encryption != "" && copied.Encryption == ""
 	var n names
-	n.add((d >= ToOtherKind || copied.NoTags) && (len(o.Tags) > 0 || o.Hidden == HiddenTags), "its tags")
+	hasTags := len(o.Tags) > 0 || o.Hidden == HiddenTags
+	dropsTags := d >= ToOtherKind || copied.NoTags
+	n.add(hasTags && dropsTags, "its tags")
 	n.add(d < ToFile && o.Hidden == UnknownTags, "any tags (no permission to read them)")
 	n.add(d == ToFile && len(metadata) > 0, "its metadata")
 	n.add(d == ToOtherKind && hasCapitals, "uppercase letters in metadata keys")

@@ -43,7 +43,9 @@ func (v Validator) Empty() bool { return v.ETag == "" && v.LastModified == "" }
 
 // Comparable reports whether both validators have an entity tag, or both have a date.
 func (v Validator) Comparable(w Validator) bool {
-	return (v.ETag != "" && w.ETag != "") || (v.LastModified != "" && w.LastModified != "")
+	tagged := v.ETag != "" && w.ETag != ""
+	dated := v.LastModified != "" && w.LastModified != ""
+	return tagged || dated
 }
 
 // Same reports whether v and w may describe the same version of the content. Equal strong ETags prove that they do, and

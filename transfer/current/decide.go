@@ -383,8 +383,9 @@ func decideFailed(r Request, f Facts) Decision {
 	if d.Action != Create || !mayTakeOver(r, f.Last) {
 		return d
 	}
-	mayWrite := r.Move || r.Spooled || r.IfExists == Overwrite || r.IfExists == Skip
-	if mayWrite || d.Replace || d.Continue || f.File.Origin == NoFile {
+	acceptsFile := r.IfExists == Overwrite || r.IfExists == Skip
+	switch {
+	case r.Move, r.Spooled, acceptsFile, d.Replace, d.Continue, f.File.Origin == NoFile:
 		d.Action = decideUnfinished(r, f).Action
 	}
 	return d

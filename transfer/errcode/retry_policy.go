@@ -146,5 +146,7 @@ func (e *Error) MayBePortal() bool {
 	case WebPage, ListFailed, RedirectMany, RedirectBody, Downgrade:
 		return true
 	}
-	return (e.Code == Status || e.Code == StoreInvalid) && e.Status > 0 && e.Status < 400
+	unexpected := e.Code == Status || e.Code == StoreInvalid
+	belowErrors := e.Status > 0 && e.Status < 400
+	return unexpected && belowErrors
 }

@@ -208,5 +208,8 @@ func IsUndated(modified, changed, now time.Time) bool {
 func TimeShowsCopy(a, b *content.Version, now time.Time) bool {
 	timeOnly := content.Version{ModTime: a.ModTime, Seen: now}
 	neverSet := a.Changed.Equal(a.ModTime) && b.Changed.Equal(b.ModTime)
-	return a.SameTime(b) && !isPlaceholder(a.ModTime, now) && timeOnly.Stable(place.Scheme{}) && !neverSet
+	if !a.SameTime(b) || neverSet {
+		return false
+	}
+	return !isPlaceholder(a.ModTime, now) && timeOnly.Stable(place.Scheme{})
 }

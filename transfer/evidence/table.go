@@ -217,7 +217,8 @@ func compareTimes(q *Question) Step {
 	lacksSums := func(f *File) bool { return len(q.sums(f)) == 0 || (f.Local && f.Read) }
 	unknown := lacksSums(&q.Source) && lacksSums(&q.Copy)
 	timed := !q.Now.IsZero() && q.haveSameTime() && TimeShowsCopy(&q.Source.Time, &q.Copy.Time, q.Now)
-	if unknown && timed && q.Source.Size >= 0 && q.Source.Size == q.Copy.Size {
+	sameSize := q.Source.Size >= 0 && q.Source.Size == q.Copy.Size
+	if unknown && timed && sameSize {
 		return Step{Result: EqualByTime}
 	}
 	return Step{}

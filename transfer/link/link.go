@@ -168,7 +168,7 @@ func (l *Link) matches(host string) int {
 	best := -1
 	for _, pattern := range l.Hosts {
 		suffix, wild := strings.CutPrefix(strings.ToLower(pattern), "*")
-		if (wild && strings.HasSuffix(host, suffix)) || (!wild && host == suffix) {
+		if host == suffix || (wild && strings.HasSuffix(host, suffix)) {
 			best = max(best, len(pattern))
 		}
 	}

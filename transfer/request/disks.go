@@ -21,7 +21,10 @@ type Disk struct {
 // Differs reports whether two disks with the same mount point are known to be different. If either UUID is missing,
 // they count as the same, since a job would otherwise wait forever for a disk whose UUID merely became unavailable.
 func (d Disk) Differs(o Disk) bool {
-	return d.MountPoint == o.MountPoint && d.UUID != "" && o.UUID != "" && d.UUID != o.UUID
+	if d.UUID == "" || o.UUID == "" {
+		return false
+	}
+	return d.MountPoint == o.MountPoint && d.UUID != o.UUID
 }
 
 // Disks holds the source and destination disks.

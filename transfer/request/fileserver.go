@@ -28,7 +28,10 @@ func checkFileServer(s *Spec) *errcode.Error {
 	if (s.Method != "" && s.Method != method) || s.HasBody() {
 		return errcode.Invalid(errcode.Method, "method", "method and body apply only to http:// and https:// URLs")
 	}
-	if _, _, ok := place.BasicLogin(s.Server().Headers); onlyLogin && (len(s.Server().Headers) > 1 || (len(s.Server().Headers) == 1 && !ok)) {
+	headers := s.Server().Headers
+	_, _, hasLogin := place.BasicLogin(headers)
+	hasOthers := len(headers) > 1 || (len(headers) == 1 && !hasLogin)
+	if onlyLogin && hasOthers {
 		return errcode.Invalid(errcode.Field, "headers", "SFTP and FTP do not support headers other than credentials (Authorization: Basic)")
 	}
 	if s.Direction == Upload {

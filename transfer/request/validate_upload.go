@@ -181,7 +181,7 @@ func normalizeAllowedHosts(s *Spec) *errcode.Error {
 func normalizePresigned(s *Spec) *errcode.Error {
 	const field = "upload.presigned"
 	p := &s.Outgoing.Presigned
-	given := len(p.PartURLs) > 0 || p.CompleteURL != "" || p.AbortURL != "" || p.ObjectURL != ""
+	given := len(p.PartURLs) > 0 || cmp.Or(p.CompleteURL, p.AbortURL, p.ObjectURL) != ""
 	switch {
 	case s.Outgoing.Protocol != outgoing.ProtocolS3 && given:
 		return errcode.Invalid(errcode.Presigned, field, "presigned URLs require protocol %s (--protocol)", outgoing.ProtocolS3)
