@@ -1,6 +1,7 @@
 package shardactor
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -133,8 +134,8 @@ func (s *shard) askActors(ctx actor.Context) {
 // askActor asks an actor whether it is blocking the shard's move. The actor is assumed to be blocking until it
 // responds.
 func (s *shard) askActor(ctx actor.Context, of anyRow) {
-	kind := of.address().Kind
-	if r := of.common(); r.isActive() && (kind == record.KindTransfer || kind == record.KindTask || kind == record.KindBatch) {
+	mayPin := slices.Contains([]record.Kind{record.KindTransfer, record.KindTask, record.KindBatch}, of.address().Kind)
+	if r := of.common(); r.isActive() && mayPin {
 		r.pins = true
 		ctx.Request(r.pid, &message.AskPins{Closed: s.isClosed(), Moving: s.handoff.step != handoffNone})
 	}

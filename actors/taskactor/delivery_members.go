@@ -279,7 +279,8 @@ func (d *Deliverer) removedMemberOr(ctx context.Context, c *groups.Completion, f
 // been deleted.
 func reusesID(c *groups.Completion, t *transfer.State) bool {
 	recorded := c.State.Members[t.Spec.ID]
-	return (recorded == transfer.PhaseCompleted || recorded == transfer.PhaseCanceled) && t.Phase != recorded && t.Created.After(c.State.Enabled)
+	final := recorded == transfer.PhaseCompleted || recorded == transfer.PhaseCanceled
+	return final && t.Phase != recorded && t.Created.After(c.State.Enabled)
 }
 
 // placeholderMember returns a stand-in for a group member, containing only its ID and the last phase recorded by the

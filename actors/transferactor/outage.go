@@ -3,6 +3,7 @@ package transferactor
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -222,7 +223,7 @@ func (t *transferActor) onBroken(ctx actor.Context) {
 
 // isLocal reports whether an error comes from this machine's network or disks, rather than from a remote host.
 func isLocal(code errcode.Code) bool {
-	return code == errcode.Offline || code == errcode.StoreFull || code == errcode.DestUnmounted || code == errcode.SourceUnmounted
+	return slices.Contains([]errcode.Code{errcode.Offline, errcode.StoreFull, errcode.DestUnmounted, errcode.SourceUnmounted}, code)
 }
 
 // flow is used to detect that data is actually moving in a run. bytes is the run's byte count at its first progress

@@ -133,7 +133,8 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) tr
 		to.BeforeEnd = held.commit
 	}
 	sent := to
-	if large && file != nil && to.Replace && to.ReplaceETag == "" {
+	replacesAny := to.Replace && to.ReplaceETag == ""
+	if large && file != nil && replacesAny {
 		if err := nameReplaced(ctx, &sent); err != nil {
 			failed := storeFailed(err)
 			failed.UploadLost = failed.Err.Code.Class() == errcode.Transient

@@ -27,7 +27,8 @@ type resultSearch struct {
 // resultSearch returns a search for an unrecorded result, or nil unless the transfer is a download that another process
 // may have run before. Moves do not need it, because they compare an existing destination with the source.
 func (t *transferActor) resultSearch() *resultSearch {
-	if (t.stored.epoch <= 1 && !t.cfg.MayRollBack) || t.uploads() || t.state.Spec.RemoveSource {
+	mayHaveRun := t.stored.epoch > 1 || t.cfg.MayRollBack
+	if !mayHaveRun || t.uploads() || t.state.Spec.RemoveSource {
 		return nil
 	}
 	if _, ofSync := syncid.SyncOf(t.ID); ofSync { // a sync's index needs the source version that was copied
@@ -49,7 +50,8 @@ func (s *resultSearch) differs(info *backend.Info) bool {
 		size += p.Size
 		crc = backend.CombineCRC64(crc, p.CRC64, p.Size)
 	}
-	return len(s.publishing) > 0 && (info.Size != size || (info.HasCRC64 && info.CRC64 != crc))
+	otherSum := info.HasCRC64 && info.CRC64 != crc
+	return len(s.publishing) > 0 && (info.Size != size || otherSum)
 }
 
 // review replaces a failure event with ResultFound if the failure occurred because this transfer had already written

@@ -104,7 +104,9 @@ func (f *fetcher) maxWorkers() int { return f.withinShare(min(f.connectionLimit,
 // spareWorkers returns how many connections may be opened briefly above the usual number, so that a waiting reader is
 // served while other connections are still closing. It returns 0 if that could exceed a limit on connections.
 func (f *fetcher) spareWorkers() int {
-	if share := int(f.run.share.Load()); f.Connections > 0 || f.tuner.Max() < f.connectionLimit || (share > 0 && share < f.connectionLimit+spareConnections) {
+	share := int(f.run.share.Load())
+	smallShare := share > 0 && share < f.connectionLimit+spareConnections
+	if f.Connections > 0 || f.tuner.Max() < f.connectionLimit || smallShare {
 		return 0
 	}
 	return spareConnections

@@ -55,7 +55,8 @@ func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCl
 	}
 	now := PinOf(resp.File)
 	grown := p.Growing && now.Size >= p.Pin.Size && backend.SameFile(now.ETag, p.Pin.ETag)
-	if !grown && (now.ETag != p.Pin.ETag || now.Size != p.Pin.Size || !now.Modified.Equal(p.Pin.Modified)) {
+	unchanged := now.ETag == p.Pin.ETag && now.Size == p.Pin.Size && now.Modified.Equal(p.Pin.Modified)
+	if !grown && !unchanged {
 		_ = resp.Body.Close()
 		return nil, p.changed()
 	}

@@ -197,7 +197,7 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 	if errcode.IsMissing(err) {
 		return c, err
 	}
-	if e, ok := errors.AsType[*errcode.Error](err); ok && (e.Code == errcode.Range || e.Code == errcode.Status || e.Code == errcode.Timeout) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok && slices.Contains([]errcode.Code{errcode.Range, errcode.Status, errcode.Timeout}, e.Code) {
 		req.Whole = true // the server may reject range requests
 		return in.describeSource(ctx, spec, req)
 	}

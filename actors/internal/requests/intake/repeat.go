@@ -112,7 +112,8 @@ func isRepetition(spec, earlier *request.Spec) bool {
 func (in *Intake) isMoved(ctx context.Context, spec *request.Spec, last *record.View) (bool, error) {
 	moved := &last.State
 	sameEnds := moved.Spec.Source.Place == spec.Source.Place && moved.Spec.Destination.Place == spec.Destination.Place
-	if !moved.Spec.RemoveSource || moved.Skipped || !sameEnds || !in.Inspector.SourceMissing(ctx, spec) {
+	removedSource := moved.Spec.RemoveSource && !moved.Skipped
+	if !removedSource || !sameEnds || !in.Inspector.SourceMissing(ctx, spec) {
 		return false, nil
 	}
 	if spec.Direction == request.Upload {

@@ -274,7 +274,8 @@ func (in *Intake) compareDownload(
 		return in.Inspector.CompareWith(ctx, spec, there, nil, policy)
 	}
 	done := &last.State
-	if !transfer.SameRequest(&done.Spec, spec) || done.HasContentWarning() || (policy.Overwrite && changesHeaders(spec, done)) {
+	switch {
+	case !transfer.SameRequest(&done.Spec, spec), done.HasContentWarning(), policy.Overwrite && changesHeaders(spec, done):
 		return inspect.Comparison{Different: true}, nil
 	}
 	remembered := rememberedOf(last)

@@ -3,6 +3,7 @@ package admission
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"time"
 
 	"godwit/transfer/errcode"
@@ -222,7 +223,8 @@ func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	// A "no route" error may be a local problem, because a router that has lost its uplink reports every host as
 	// unreachable. Assume so only for jobs that are set to retry through long outages.
 	noRoute := a.Err.Reason == errcode.NoRoute && b.longRetry
-	if !noRoute && code != errcode.Timeout && code != errcode.DNS && code != errcode.DNSTemporary {
+	unanswered := slices.Contains([]errcode.Code{errcode.Timeout, errcode.DNS, errcode.DNSTemporary}, code)
+	if !noRoute && !unanswered {
 		return false // a refused or reset connection proves that the network is up
 	}
 	if bs.hasResponded[b.host] {

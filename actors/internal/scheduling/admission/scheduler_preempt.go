@@ -185,7 +185,7 @@ func (s *scheduler) pickOverShareVictim(f shortfall, now time.Time) []*runningJo
 	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
 	for _, c := range f.claims {
 		found := s.pickVictim(now, func(g *runningJob) bool {
-			if g.ns.name != c.name || c.excess() <= 0 {
+			if overShare := g.ns.name == c.name && c.excess() > 0; !overShare {
 				return false
 			}
 			// Let a namespace's only job run for a while before stopping it, so that namespaces take turns when there

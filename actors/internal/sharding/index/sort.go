@@ -50,7 +50,10 @@ func (k Kind) matches(q *Query) bool {
 
 // wantsAttention reports whether a query selects entries with the given attention code; see [attentionOf].
 func (q *Query) wantsAttention(code string) bool {
-	return (!q.NeedsAttention || code != "") && (q.AttentionCode == "" || q.AttentionCode == code)
+	if q.NeedsAttention && code == "" {
+		return false
+	}
+	return q.AttentionCode == "" || q.AttentionCode == code
 }
 
 // Matches reports whether a query selects an entry.

@@ -41,7 +41,10 @@ func (c *Claims) Writer(written *recordpb.Envelope) Owner {
 
 // MayTake reports whether the shard's owner may overwrite records last written by writer.
 func (c *Claims) MayTake(ctx context.Context, writer Owner) bool {
-	if writer == Nobody || (!c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer))) {
+	if writer == Nobody {
+		return true
+	}
+	if !c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer)) {
 		return true
 	}
 	if c.Runs != nil {
