@@ -15,8 +15,11 @@ func ValidKey(key string) bool {
 		return false
 	}
 	for segment := range strings.SplitSeq(key, "/") {
-		if segment == "" || segment == "." || segment == ".." ||
-			len(segment) > MaxKeySegment || !keyBytes(segment) {
+		switch segment {
+		case "", ".", "..":
+			return false
+		}
+		if len(segment) > MaxKeySegment || !keyBytes(segment) {
 			return false
 		}
 	}

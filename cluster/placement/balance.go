@@ -157,7 +157,8 @@ func (p *planner) plan(work []Work) (moves []Move, planned bool) {
 // fullest returns the most loaded node that has shards to give away, or nil.
 func (p *planner) fullest() (best *party) {
 	for _, n := range p.parties {
-		if n.surplus > 0 && n.offer.Total > 0 && n.offer.Smallest > 0 && (best == nil || n.atLeast > best.atLeast) {
+		canGive := n.surplus > 0 && n.offer.Total > 0 && n.offer.Smallest > 0
+		if canGive && (best == nil || n.atLeast > best.atLeast) {
 			best = n
 		}
 	}
@@ -169,7 +170,11 @@ func (p *planner) fullest() (best *party) {
 func (p *planner) next(from *party, work []Work) (to *party, at int) {
 	smallest := from.offer.Smallest
 	for _, n := range p.parties {
-		if n.takes && n != from && n.shortfall+from.refill > 0 && pays(from, n, smallest) && (to == nil || n.atMost < to.atMost) {
+		if !n.takes || n == from {
+			continue
+		}
+		worthwhile := n.shortfall+from.refill > 0 && pays(from, n, smallest)
+		if worthwhile && (to == nil || n.atMost < to.atMost) {
 			to = n
 		}
 	}

@@ -146,7 +146,7 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 	namespace := p.call.Login.Namespace
 	p.rank = max(g.rank, g.lastRank[namespace]) + 1/float64(weight)
 	g.lastRank[namespace] = p.rank
-	if last := p.call.latest.Load(); last != nil && last.gate == g && p.call.Writes && last.served && !last.keptRank {
+	if last := p.call.latest.Load(); last != nil && p.call.Writes && last.canPassOnRank(g) {
 		// Let a write inherit the queue position of the call's previous request. An upload checks its destination
 		// before writing, and the check would be stale if the write had to wait at the back of a long queue. A position
 		// is never inherited twice in a row, so that a long series of requests cannot starve the others.
@@ -166,6 +166,9 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 	g.queue = slices.Insert(g.queue, i, p)
 	p.countWaiting(1)
 }
+
+// canPassOnRank reports whether the next request of the call may inherit p's position in the queue of g.
+func (p *Pass) canPassOnRank(g *gate) bool { return p.gate == g && p.served && !p.keptRank }
 
 func (g *gate) dequeue(i int) {
 	g.queue[i].countWaiting(-1)

@@ -220,7 +220,10 @@ func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
 func (p *Pass) skipsWindow() bool {
 	outer := p.call.outer
 	isNested := outer != nil && outer.latest.Load().state == admitted
-	return p.class >= Urgent || p.continues || isNested || (p.check != nil && p.check.repeat == nil)
+	if p.class >= Urgent || p.continues || isNested {
+		return true
+	}
+	return p.check != nil && p.check.repeat == nil
 }
 
 // competesWith reports whether two requests to a host have the same login and kind (read, write or lookup). A request
@@ -326,8 +329,13 @@ func (h *hostWindow) resizeWaitingRoom(p *Pass, now time.Time) {
 
 // isCongested reports whether congestion keeps a gate from admitting more requests.
 func (w *nodeWindow) isCongested(g *gate) bool {
+	if w == nil {
+		return false
+	}
 	h := &g.window
-	return w != nil && ((h.inLine && w.Congested()) || (h.requests >= h.Size() && h.Congested()))
+	limitedByNode := h.inLine && w.Congested()
+	limitedByHost := h.requests >= h.Size() && h.Congested()
+	return limitedByNode || limitedByHost
 }
 
 // linkIsFull reports whether the link to the host is so busy that it can delay any response, and silence a connection

@@ -66,7 +66,11 @@ func isSameFile(chosen, main field, fields []field) bool {
 	}
 	name := place.FileName(chosen.value)
 	return slices.ContainsFunc(fields, func(f field) bool {
-		return (f.label == main.label || f.role == roleDest) && !f.chosen && (f.value == name || place.FileName(f.value) == name)
+		namesMainFile := f.label == main.label || f.role == roleDest
+		if !namesMainFile || f.chosen {
+			return false
+		}
+		return f.value == name || place.FileName(f.value) == name
 	})
 }
 

@@ -187,7 +187,8 @@ func (b *builder) readOuter(members []jsonMember) (algorithm []field) {
 func (b *builder) checkOnlyEntry(fields []field, indented bool) error {
 	nested := ""
 	for _, f := range fields {
-		if f.item != "" && f.role == roleURL && isSource(f.value) && (nested == "" || promisesFile(f.label)) {
+		isNestedURL := f.item != "" && f.role == roleURL && isSource(f.value)
+		if isNestedURL && (nested == "" || promisesFile(f.label)) {
 			nested = f.label
 		}
 	}

@@ -101,7 +101,11 @@ func (b *builder) add(n int, fields []field) error {
 // "fastq_md5" are all empty.
 func hasNoFiles(fields []field) bool {
 	return slices.ContainsFunc(fields, func(f field) bool { return f.role == roleURL }) && !slices.ContainsFunc(fields, func(f field) bool {
-		return f.member || f.isPlainURL() || (strings.Contains(f.value, "/") && !isMissing(f.value)) || (f.role != roleOther && !isMissing(f.value))
+		if f.member || f.isPlainURL() {
+			return true
+		}
+		describesFile := f.role != roleOther || strings.Contains(f.value, "/")
+		return describesFile && !isMissing(f.value)
 	})
 }
 
@@ -121,7 +125,9 @@ func nameAlgorithms(fields []field) {
 		}
 		algorithm, _ := cutAlgorithm(splitWords(naming.value))
 		for i, f := range fields {
-			if f.role == roleDigest && f.algorithm == "" && f.subject == naming.subject && (f.object == naming.object || naming.object == 0) {
+			needsAlgorithm := f.role == roleDigest && f.algorithm == ""
+			inScope := f.object == naming.object || naming.object == 0
+			if needsAlgorithm && inScope && f.subject == naming.subject {
 				fields[i].algorithm = algorithm
 			}
 		}

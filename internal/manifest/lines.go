@@ -175,8 +175,12 @@ func (p *lineParser) hasURL(cells []string) bool {
 	hasURLColumn := slices.ContainsFunc(p.columns, func(label string) bool { return p.nameOf(label).role == roleURL })
 	for i, cell := range cells[:min(len(cells), len(p.columns))] {
 		f := field{fieldName: p.nameOf(p.columns[i]), label: p.columns[i], value: cell}
-		isPath := f.role != roleOther && cell != "" && cell != f.label && (p.base != nil || p.isRemote(cell))
-		if (f.role == roleURL || !hasURLColumn) && (isSource(cell) || isHostPath(f) || isPath) {
+		if hasURLColumn && f.role != roleURL {
+			continue
+		}
+		mayBePath := f.role != roleOther && cell != "" && cell != f.label
+		isPath := mayBePath && (p.base != nil || p.isRemote(cell))
+		if isSource(cell) || isHostPath(f) || isPath {
 			return true
 		}
 	}
@@ -196,7 +200,8 @@ func (p *lineParser) isRowWithHash(n int, text string) bool {
 	}
 	cells, _ := p.split(text, p.separator)
 	first := p.nameOf(p.columns[0]).role
-	if (first == roleURL && !isMissing(cells[0])) || strings.Contains(cells[0], "://") || len(cells) < 2 || !p.hasURL(cells) {
+	beginsWithURL := (first == roleURL && !isMissing(cells[0])) || strings.Contains(cells[0], "://")
+	if beginsWithURL || len(cells) < 2 || !p.hasURL(cells) {
 		return false
 	}
 	if isRemark(cells[0]) || (first == roleDest && !isMissing(cells[0])) {
@@ -267,7 +272,8 @@ func (p *lineParser) addRow(n int, text string) error {
 	if len(cells) > maxCells {
 		return fmt.Errorf("row must have at most %d cells", maxCells)
 	}
-	if len(p.columns) == 0 && (len(cells) == 1 || guessed) && strings.ContainsAny(text, ",;") && joinedCells().MatchString(text) {
+	lacksColumns := len(p.columns) == 0 && (len(cells) == 1 || guessed)
+	if lacksColumns && strings.ContainsAny(text, ",;") && joinedCells().MatchString(text) {
 		p.warn("list has no header, so commas and semicolons are treated as part of the URL; " +
 			"if they separate columns, add a header such as url,name")
 	}
@@ -302,7 +308,10 @@ func (p *lineParser) checksumFields(text string) []field {
 	if digits, name, _ := strings.Cut(text, "\t"); LooksLikeDigest(digits) && name != "" {
 		text = digits + " " + name
 	}
-	if p.base == nil || len(p.columns) > 0 || !strings.Contains(text, " ") || strings.Contains(text, "\t") || strings.Contains(text, "://") {
+	if p.base == nil || len(p.columns) > 0 {
+		return nil
+	}
+	if !strings.Contains(text, " ") || strings.Contains(text, "\t") || strings.Contains(text, "://") {
 		return nil
 	}
 	algorithm, digits, name := splitChecksumLine(text, "")
@@ -380,7 +389,9 @@ func (p *lineParser) findHeading(text []byte) (end int) {
 func (p *lineParser) commentedHeading(comment, row string) bool {
 	names, isComment := strings.CutPrefix(comment, "#")
 	cells, _ := p.split(strings.TrimLeft(names, "# "), '\t')
-	if isComment && !strings.Contains(names, "://") && len(cells) > 1 && len(cells) == strings.Count(row, "\t")+1 && p.namesColumns(cells) {
+	mayBeHeader := isComment && !strings.Contains(names, "://")
+	fitsRow := len(cells) > 1 && len(cells) == strings.Count(row, "\t")+1
+	if mayBeHeader && fitsRow && p.namesColumns(cells) {
 		p.columns = cells
 	}
 	return len(p.columns) > 0

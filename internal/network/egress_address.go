@@ -114,7 +114,7 @@ func effective(a netip.Addr) netip.Addr {
 	switch {
 	case zero(0, 12) && !zero(12, 15): // ::a.b.c.d, but neither :: nor ::1
 		return v4(12)
-	case b[0] == 0 && b[1] == 0x64 && b[2] == 0xff && b[3] == 0x9b && zero(4, 12):
+	case [4]byte(b[:4]) == [4]byte{0, 0x64, 0xff, 0x9b} && zero(4, 12): // 64:ff9b::a.b.c.d
 		return v4(12)
 	case b[0] == 0x20 && b[1] == 0x02:
 		return v4(2)

@@ -67,7 +67,8 @@ func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	scheme := place.SchemeNamed(u.Scheme)
 	used, err := judge.ProxyFunc()(&url.URL{Scheme: cmp.Or(scheme.Over, "https"), Host: u.Host})
 	// An explicitly configured proxy is used even for localhost, but one from the environment is not.
-	if err != nil || (used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(noProxy, u.Hostname()))) {
+	proxiesLocalHost := n.Proxy != "" && isLocal(u.Hostname()) && !excluded(noProxy, u.Hostname())
+	if err != nil || (used == nil && !proxiesLocalHost) {
 		return nil, nil
 	}
 	proxy, e := parseProxy(raw)

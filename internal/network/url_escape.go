@@ -65,7 +65,9 @@ func escapeTarget(raw string) string {
 	for i := start; i < len(raw); i++ {
 		c := raw[i]
 		path = path && c != '?' && c != '#'
-		if c == ' ' || c == '\\' || c >= 0x80 || (path && c == '%' && !escapeAt(raw, i)) {
+		isStrayPercent := path && c == '%' && !escapeAt(raw, i)
+		isUnsafe := c == ' ' || c == '\\' || c >= 0x80
+		if isUnsafe || isStrayPercent {
 			fmt.Fprintf(&out, "%%%02X", c)
 		} else {
 			out.WriteByte(c)

@@ -164,14 +164,19 @@ func checkEnv(env map[string]string) *ConfigError {
 		switch {
 		case !isVariableName(name):
 			return &ConfigError{Key: "env", Message: "name must contain only letters, digits and underscores, and not start with a digit"}
-		case name == "PATH" || name == "IFS" || name == "ENV" || name == "BASH_ENV" ||
-			strings.HasPrefix(name, "LD_") || strings.HasPrefix(name, "DYLD_") || strings.HasPrefix(name, "GODWIT_"):
+		case isReservedVariable(name):
 			return &ConfigError{Key: "env", Message: name + " must not be set"}
 		case strings.ContainsRune(env[name], 0):
 			return &ConfigError{Key: "env", Message: "value of " + name + " contains a NUL byte"}
 		}
 	}
 	return nil
+}
+
+func isReservedVariable(name string) bool {
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+	return slices.Contains([]string{"PATH", "IFS", "ENV", "BASH_ENV"}, name) ||
+		slices.ContainsFunc([]string{"LD_", "DYLD_", "GODWIT_"}, hasPrefix)
 }
 
 func isVariableName(name string) bool {

@@ -33,8 +33,11 @@ type Audiences []string
 // which is true for https URLs and for http URLs of this machine.
 func IsProtectedURL(raw string) bool {
 	u, err := url.Parse(raw)
-	return err == nil && u.Host != "" && u.User == nil &&
-		(u.Scheme == "https" || (u.Scheme == "http" && IsLoopback(net.JoinHostPort(u.Hostname(), "0"))))
+	if err != nil || u.Host == "" || u.User != nil {
+		return false
+	}
+	isLocalHTTP := u.Scheme == "http" && IsLoopback(net.JoinHostPort(u.Hostname(), "0"))
+	return u.Scheme == "https" || isLocalHTTP
 }
 
 func (c *Config) checkIssuers() error {

@@ -218,7 +218,8 @@ func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 		f.Severity = SeverityWarning
 	}
 	kind := parseKey(one.Key).kind
-	if c.Repair && (kind == kindLink || kind == kindBatch) && c.isUseless(ctx, one, cause) {
+	isDisposable := kind == kindLink || kind == kindBatch
+	if c.Repair && isDisposable && c.isUseless(ctx, one, cause) {
 		if err := record.Discard(ctx, c.Records, one.Key); err != nil {
 			f.Detail += "; failed to delete: " + err.Error()
 		} else {

@@ -192,8 +192,13 @@ func restore(ctx context.Context, records storage.RecordStore, objects pages.Obj
 	g.SetLimit(maxWrites)
 	_, err := readCopy(r, func(key string, body []byte) error {
 		isPage := strings.HasPrefix(key, pages.Root)
-		if kind := parseKey(key).kind; kind == kindCluster || kind == kindTeams || kind == kindLease || (kind == kindProbe && !isPage) {
+		switch parseKey(key).kind {
+		case kindCluster, kindTeams, kindLease:
 			return nil
+		case kindProbe:
+			if !isPage {
+				return nil
+			}
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -216,7 +221,8 @@ func restore(ctx context.Context, records storage.RecordStore, objects pages.Obj
 // resetEnvelope prepares a shard's record from a backup for import. It raises the record's epoch and marks it as
 // released, so that any node can take it over. The content is unchanged, except for syncs.
 func resetEnvelope(key string, body []byte, epoch uint64) ([]byte, error) {
-	if kind := parseKey(key).kind; kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindRemote || kind == kindUnknown {
+	switch parseKey(key).kind {
+	case kindWarm, kindLink, kindMember, kindRemote, kindUnknown:
 		return body, nil
 	}
 	env, wrong := openEnvelope(body)

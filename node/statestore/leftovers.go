@@ -210,7 +210,8 @@ func (c *checker) remove(ctx context.Context, s candidate) (bool, error) {
 	if s.published != nil {
 		at := backend.At(place.BelowURL(s.scheme+"://", s.published.Name))
 		info, err := store.Stat(ctx, at)
-		if errors.Is(err, storage.ErrNotFound) || (err == nil && !info.ModTime.Equal(s.published.Changed) && info.ModTime.After(s.published.Changed.Add(time.Second))) {
+		changed := err == nil && info.ModTime.After(s.published.Changed.Add(time.Second))
+		if changed || errors.Is(err, storage.ErrNotFound) {
 			return false, nil
 		}
 		if err == nil {

@@ -49,7 +49,11 @@ func remove(ctx context.Context, records storage.RecordStore, key string) error 
 		case err == nil:
 			err = records.Delete(ctx, key, rec.Version)
 		}
-		if kind := storage.KindOf(err); err == nil || n == maxTries || kind == storage.ErrMismatch || kind == storage.ErrDenied || kind == storage.ErrCorrupt {
+		if err == nil || n == maxTries {
+			return err
+		}
+		switch storage.KindOf(err) {
+		case storage.ErrMismatch, storage.ErrDenied, storage.ErrCorrupt:
 			return err
 		}
 	}
@@ -85,7 +89,9 @@ func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Dur
 func wakeLeases(ctx context.Context, records storage.RecordStore) error {
 	return eachRecord(ctx, records, actors.LeasePrefix, func(string) bool { return true }, func(one stored) error {
 		lease := &recordpb.Lease{}
-		if readable := one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil; !readable || !lease.GetIdle() || lease.GetReleased() {
+		readable := one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil
+		isIdle := lease.GetIdle() && !lease.GetReleased()
+		if !readable || !isIdle {
 			return nil
 		}
 		body, err := proto.Marshal(actors.WokenLease(lease))

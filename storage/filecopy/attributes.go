@@ -72,8 +72,11 @@ func Inherit(ctx context.Context, from Source, to *Target) error {
 // Explain adds a hint to a write error that an inherited attribute may have caused. err may be nil.
 func (to *Target) Explain(err error) error {
 	e, ok := err.(*errcode.Error) //nolint:errorlint // the result replaces it
-	a := to.Inherited
-	if !ok || (len(a.Tags) == 0 && a.Key == "") || (e.Code != errcode.StoreDenied && e.Code != errcode.StoreInvalid) {
+	inherits := len(to.Inherited.Tags) > 0 || to.Inherited.Key != ""
+	if !ok || !inherits {
+		return err
+	}
+	if e.Code != errcode.StoreDenied && e.Code != errcode.StoreInvalid {
 		return err
 	}
 	explained := *e

@@ -127,7 +127,8 @@ func elements(folder File) []string {
 // [Probe.CheckApart], only if both exist with the same size and at least one is remote.
 func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target) error {
 	to, err := fileOf(dst).stat(ctx, content.Regular)
-	if isTemporary(err) || errcode.Has(err, errcode.Login) || (err == nil && to == nil) {
+	isMissing := err == nil && to == nil
+	if isMissing || isTemporary(err) || errcode.Has(err, errcode.Login) {
 		return err
 	}
 	// If the destination cannot be statted, the move will not accept it as an existing copy, and without Replace it

@@ -63,7 +63,8 @@ func archiveAs(ctx context.Context, f File, now *content.Version, to filecopy.Ta
 		err = checkArchived(ctx, f, now, to, there)
 	} else {
 		err = rename(ctx, f, fileOf(to))
-		if err == nil || isTemporary(err) || errcode.Has(err, errcode.DestExists) || now.Kind == content.Link {
+		needsCopy := err != nil && !isTemporary(err) && !errcode.Has(err, errcode.DestExists)
+		if !needsCopy || now.Kind == content.Link {
 			return err
 		}
 		// The backend cannot rename, or the target is on another file system.

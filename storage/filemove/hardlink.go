@@ -45,9 +45,12 @@ func (f File) lockInode(ctx context.Context) (unlock func(), err error) {
 func areSeparateLinks(a, b File) bool {
 	_, sharedA := a.sharedInode()
 	_, sharedB := b.sharedInode()
+	if !sharedA || !sharedB {
+		return false
+	}
 	folderA, errA := os.Stat(a.parent().At.Path())
 	folderB, errB := os.Stat(b.parent().At.Path())
-	if !sharedA || !sharedB || errA != nil || errB != nil {
+	if errA != nil || errB != nil {
 		return false
 	}
 	if !os.SameFile(folderA, folderB) {

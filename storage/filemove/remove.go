@@ -232,7 +232,8 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	// The source was copied but cannot be removed, and the sender may have stored a new file under its name. If it were
 	// restored as "report~1a2b3c4d.csv", the next run would deliver it again as a new file. Try only the original name,
 	// and leave the file set aside if that is taken. See TestRefusedFileStaysAsideIfItsNameIsTaken.
-	if c.StaysAside && !errcode.Has(err, errcode.SourceChanged) && (c.HasCRC64 || !copyGone) {
+	mayStayAside := c.StaysAside && !errcode.Has(err, errcode.SourceChanged)
+	if mayStayAside && (c.HasCRC64 || !copyGone) {
 		names = 1
 	}
 	name, restoreErr := restore(ctx, aside, names)
@@ -283,7 +284,8 @@ func (c *Copied) findCopy(ctx context.Context) error {
 // removed without one. See TestMoveModelWithLinkToSuccessor in actors/syncactor.
 func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	scheme := c.Copy.At.Scheme()
-	if c.Copy.Backend == nil || !c.HasCRC64 || !scheme.HasHost() || scheme.HasBuckets() {
+	onFileServer := scheme.HasHost() && !scheme.HasBuckets()
+	if c.Copy.Backend == nil || !c.HasCRC64 || !onFileServer {
 		return nil
 	}
 	successor, err := c.stat(ctx, content.Regular)
@@ -363,7 +365,8 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 // TestMoveOntoALinkToTheSource in cmd/godwit/systemtest.
 func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) error {
 	oneServer := c.Copy.Backend != nil && c.At.Scheme() == c.Copy.At.Scheme() && c.At.Host() == c.Copy.At.Host()
-	if !oneServer || c.At.Scheme().IsStore() || source.ETag == "" || c.Written != nil {
+	mayBeLink := oneServer && !c.At.Scheme().IsStore() && c.Written == nil
+	if !mayBeLink || source.ETag == "" {
 		return nil
 	}
 	now, err := c.statCopy(ctx)

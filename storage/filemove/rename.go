@@ -122,7 +122,8 @@ func renameOver(ctx context.Context, from, to File) error {
 		return err
 	}
 	mover, moves := from.Backend.(backend.Mover)
-	if !moves || source == nil || there == nil || source.Kind != content.Regular || there.Kind != content.Regular {
+	isFile := func(v *content.Version) bool { return v != nil && v.Kind == content.Regular }
+	if !moves || !isFile(source) || !isFile(there) {
 		return errcode.Errorf(errcode.DestExists, "cannot replace %s: source and destination must both be files", to.redacted())
 	}
 	if from.mayBeOneFile(source, there) {
@@ -139,8 +140,11 @@ func renameOver(ctx context.Context, from, to File) error {
 // mayBeOneFile reports whether a and b, which are on the same disk or server as f, could describe the same file. That
 // is the case if they agree in all attributes that a rename preserves.
 func (f File) mayBeOneFile(a, b *content.Version) bool {
-	if f.At.Scheme().IsLocal() && a.Kind == content.Regular && a.ETag != "" && b.ETag != "" && !backend.SameFile(a.ETag, b.ETag) {
-		return false
+	if f.At.Scheme().IsLocal() && a.Kind == content.Regular {
+		identified := a.ETag != "" && b.ETag != ""
+		if identified && !backend.SameFile(a.ETag, b.ETag) {
+			return false
+		}
 	}
 	return a.EqualAfterRename(b)
 }

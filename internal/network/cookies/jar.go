@@ -174,7 +174,9 @@ func (j *Jar) matching(u *url.URL) []cookie {
 	path := cmp.Or(u.EscapedPath(), "/")
 	for domain, more := host, true; more; {
 		for _, c := range j.byDomain[domain] {
-			if (domain == host || c.subdomains) && (!c.secure || isSecure(u)) && pathMatches(c.path, path) {
+			coversHost := domain == host || c.subdomains
+			allowsScheme := !c.secure || isSecure(u)
+			if coversHost && allowsScheme && pathMatches(c.path, path) {
 				found = append(found, c)
 			}
 		}

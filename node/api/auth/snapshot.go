@@ -93,7 +93,12 @@ func hash(secret string) []byte {
 func (s *Snapshot) Grants(issuer, subject string, groups []string) []Grant {
 	var grants []Grant
 	for _, b := range s.record.GetBindings() {
-		if b.GetIssuer() == issuer && (b.GetSubject() == "" || match(b.GetSubject(), subject)) && (b.GetGroup() == "" || slices.Contains(groups, b.GetGroup())) {
+		if b.GetIssuer() != issuer {
+			continue
+		}
+		matchesSubject := b.GetSubject() == "" || match(b.GetSubject(), subject)
+		matchesGroup := b.GetGroup() == "" || slices.Contains(groups, b.GetGroup())
+		if matchesSubject && matchesGroup {
 			grants = append(grants, bindingGrant(b))
 		}
 	}

@@ -142,7 +142,9 @@ func (b *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 	if _, _, _, err := b.permitUpload(ctx, backend.Stage, up); err != nil {
 		return nil, err
 	}
-	if number < 1 || number > maxParts || size < 0 || size > maxBlock || offset < 0 {
+	validNumber := 1 <= number && number <= maxParts
+	validSize := 0 <= size && size <= maxBlock
+	if !validNumber || !validSize || offset < 0 {
 		return nil, objstore.Invalid("open part", up.Name, fmt.Sprintf("part %d has invalid size %d", number, size))
 	}
 	store := func(ctx context.Context, part backend.Part, data []byte) (string, error) {

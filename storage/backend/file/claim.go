@@ -74,7 +74,8 @@ func (p *objectFolder) awaitClaim(ctx context.Context, req backend.ClaimRequest,
 		locked, noLocks := disk.TryLock(f)
 		note := readNote(f)
 		abandoned := created || note.Token == req.Token || note.isAbandoned(locked, time.Since(heard))
-		if (locked || noLocks != nil) && abandoned && p.refersTo(claimName(p.base), info) {
+		lockIsFree := locked || noLocks != nil
+		if lockIsFree && abandoned && p.refersTo(claimName(p.base), info) {
 			if note.Owner == "" && req.Content != nil {
 				note.Content = *req.Content
 			}

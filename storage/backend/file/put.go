@@ -50,12 +50,13 @@ func (c *publisher) put(ctx context.Context, content []byte) (backend.Info, erro
 		c.labeled = false
 	}
 	existing, err := c.lstat(c.base)
+	failsIfExists := c.opts.TrustServer && !c.opts.Replace
 	switch {
 	case existing == nil && failure != nil:
 		return backend.Info{}, failure
 	case err != nil:
 		return backend.Info{}, c.o.fail(c.op, c.up.Name, err)
-	case existing != nil && !existing.IsDir() && c.opts.TrustServer && !c.opts.Replace:
+	case failsIfExists && existing != nil && !existing.IsDir():
 		return backend.Info{}, &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
 	case existing != nil && !existing.Mode().IsRegular():
 		return backend.Info{}, notFile(c.op, c.up.Name)

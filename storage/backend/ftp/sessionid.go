@@ -79,9 +79,12 @@ func parseServerHello(received cryptobyte.String) (id []byte, extended bool) {
 	const version, length, random, cipherSuite, compression = 2, 2, 32, 2, 1
 	var record, message uint8
 	var hello, sessionID, extensions cryptobyte.String
-	if !received.ReadUint8(&record) || record != recordHandshake || !received.Skip(version+length) ||
-		!received.ReadUint8(&message) || message != typeServerHello || !received.ReadUint24LengthPrefixed(&hello) ||
-		!hello.Skip(version+random) || !hello.ReadUint8LengthPrefixed(&sessionID) || !hello.Skip(cipherSuite+compression) {
+	isHandshake := received.ReadUint8(&record) && record == recordHandshake && received.Skip(version+length)
+	isHello := isHandshake && received.ReadUint8(&message) && message == typeServerHello
+	if !isHello || !received.ReadUint24LengthPrefixed(&hello) {
+		return nil, false
+	}
+	if !hello.Skip(version+random) || !hello.ReadUint8LengthPrefixed(&sessionID) || !hello.Skip(cipherSuite+compression) {
 		return nil, false
 	}
 	for more := hello.ReadUint16LengthPrefixed(&extensions); more && !extended; {

@@ -91,10 +91,10 @@ func (s *Stream) Position(info backend.Info, contentRange string, offset, length
 // rangeTotal returns the object's size from a Content-Range (RFC 9110, section 14.4). A range that
 // does not begin at offset is an error.
 func rangeTotal(header string, offset int64) (int64, error) {
-	from, rest, ok := strings.Cut(strings.TrimPrefix(header, "bytes "), "-")
-	_, total, ok2 := strings.Cut(rest, "/")
-	size, err := strconv.ParseInt(total, 10, 64)
-	if !ok || !ok2 || err != nil || from != strconv.FormatInt(offset, 10) || size <= offset {
+	from, rest, _ := strings.Cut(strings.TrimPrefix(header, "bytes "), "-")
+	_, total, _ := strings.Cut(rest, "/")
+	size, err := strconv.ParseInt(total, 10, 64) // fails if either separator is missing
+	if err != nil || from != strconv.FormatInt(offset, 10) || size <= offset {
 		return 0, fmt.Errorf("response range does not start at byte %d", offset)
 	}
 	return size, nil

@@ -72,7 +72,9 @@ func classify(n requestKind, r failedReply) storage.Kind {
 	case http.StatusTooManyRequests:
 		return storage.ErrUnavailable
 	}
-	if r.Status >= 400 && r.Status < 500 && r.Status != http.StatusRequestTimeout && r.Status != statusClientGone && !transientCodes[r.Code] {
+	rejected := r.Status/100 == 4 && !transientCodes[r.Code]
+	interrupted := r.Status == http.StatusRequestTimeout || r.Status == statusClientGone
+	if rejected && !interrupted {
 		return storage.ErrInvalid
 	}
 	if r.Sent && n != kindRead {

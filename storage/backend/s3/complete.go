@@ -189,7 +189,8 @@ func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info,
 		// request.
 		return storage.KindOf(err), err
 	case statErr == nil && isOwn(info, opts, err == nil):
-		if info.Size != opts.Size || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64) {
+		crcDiffers := info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64
+		if info.Size != opts.Size || crcDiffers {
 			return storage.ErrCorrupt, errors.New("stored object does not match the uploaded data")
 		}
 		return "", nil

@@ -36,7 +36,9 @@ func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) req
 // Without permission to read the object, only the server-side precondition protects it.
 func (s *Backend) checkReplaceable(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
 	_, createLooks := s.noIfNoneMatch.Load(op)
-	if opts.OnlyCondition || (opts.Replace && opts.ReplaceETag == "") || (!opts.Replace && createLooks) {
+	replacesAnyVersion := opts.Replace && opts.ReplaceETag == ""
+	checkedOnCreate := !opts.Replace && createLooks
+	if opts.OnlyCondition || replacesAnyVersion || checkedOnCreate {
 		return nil
 	}
 	there, _, err := s.head(ctx, name)

@@ -153,7 +153,8 @@ func isOwn(info backend.Info, opts backend.CompleteOptions, confirmed bool) bool
 			return false
 		}
 	}
-	return confirmed || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 == opts.CRC64)
+	crcMatches := info.HasCRC64 && !opts.NoCRC64 && info.CRC64 == opts.CRC64
+	return confirmed || crcMatches
 }
 
 // hasOpaqueETag reports whether an object is encrypted with SSE-KMS or SSE-C, in which case its ETag is not an MD5.

@@ -25,7 +25,9 @@ func (s *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 	if _, _, err := s.split(op, up.Name); err != nil {
 		return nil, err
 	}
-	if number < 1 || number > maxParts || size < 0 || size > maxPart || offset < 0 {
+	validNumber := 1 <= number && number <= maxParts
+	validSize := 0 <= size && size <= maxPart
+	if !validNumber || !validSize || offset < 0 {
 		return nil, objstore.Invalid(op, up.Name, fmt.Sprintf("part %d has invalid size %d", number, size))
 	}
 	s.layouts.add(up.ID, number, offset, size)

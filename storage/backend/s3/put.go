@@ -47,7 +47,9 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 		info, err = s.put(ctx, bucket, key, content, opts)
 		return err
 	})
-	if err == nil && listed && !opts.OnlyCondition && len(content) > 0 && s.listedPuts.Add(1)%putTestInterval == firstPutTest {
+	needsTest := listed && !opts.OnlyCondition
+	canTest := err == nil && len(content) > 0
+	if needsTest && canTest && s.listedPuts.Add(1)%putTestInterval == firstPutTest {
 		info.ETag = cmp.Or(s.testPutCondition(ctx, bucket, key, content, opts), info.ETag)
 	}
 	return info, err

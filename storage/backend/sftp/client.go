@@ -185,7 +185,10 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 		}
 	}
 	b.reader.timeout = 0
-	b.retain = b.retain || (req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly())
+	readsLargeFile := !info.Small() && !req.DescribesOnly()
+	if req.Retain && r.Ranges && readsLargeFile {
+		b.retain = true
+	}
 	if e := info.Deliver(ctx, c.transport, host, req, r, b); e != nil {
 		return nil, e
 	}

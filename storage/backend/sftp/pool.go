@@ -395,7 +395,10 @@ func (s *sessionLease) release(broken bool) {
 	}
 	s.exclusive = s.exclusive && !s.alone
 	s.repeating = s.repeating && !s.repeats
-	s.retired = s.retired || broken || c.isOutdated(s.session) || (s.extra && !g.inBurst())
+	s.retired = s.retired || broken || c.isOutdated(s.session)
+	if s.extra && !s.retired {
+		s.retired = !g.inBurst()
+	}
 	if s.users.Add(-1) == 0 {
 		s.retired = s.retired || g.count(func(s *session) bool { return s.users.Load() == 0 }) > maxIdle
 		s.idle = time.AfterFunc(c.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() {

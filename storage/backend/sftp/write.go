@@ -389,7 +389,8 @@ func (w *writer) fill(content io.Reader) error {
 		ending := w.upload.Ending() && !w.inPlace()
 		// Sync early, because any unsynced bytes must be read back and verified when the upload resumes. On an
 		// unreliable link, this limits how much is read back and avoids verifying the same bytes again.
-		early := w.syncs && (w.synced < w.Offset || (w.synced == 0 && next >= window && w.upload.Size > 2*window))
+		needsFirstSync := w.synced == 0 && next >= window && w.upload.Size > 2*window
+		early := w.syncs && (w.synced < w.Offset || needsFirstSync)
 		if started := time.Now(); ending || early || started.After(due) {
 			if err := w.checkpoint(); err != nil {
 				return err

@@ -31,8 +31,10 @@ func (k Keys) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[back
 			if entry.Dir {
 				path = strings.TrimSuffix(path, "/")
 			}
+			isOmittedFolder := entry.Dir && opts.Recursive && !opts.Folders
 			switch {
-			case entry.Path <= opts.After || (entry.Dir && opts.Recursive && !opts.Folders) || hidden(entry, opts) || inSkipped(path, opts):
+			case entry.Path <= opts.After || isOmittedFolder:
+			case hidden(entry, opts) || inSkipped(path, opts):
 			case strings.HasSuffix(path, "/") && entry.Size > 0:
 				stopped = !yield(entry, folderWithContent())
 			case !safePath(path):

@@ -60,7 +60,8 @@ func listPlace(ctx context.Context, backends *backend.Resolver, at backend.Locat
 		var failure error
 		begun := false
 		for entry, err := range lister.List(ctx, folder, opts) {
-			if !begun && entry.Path == "" && concernsFolder(err) && ctx.Err() == nil && !at.IsFolder() {
+			cannotOpen := !begun && entry.Path == "" && concernsFolder(err)
+			if cannotOpen && ctx.Err() == nil && !at.IsFolder() {
 				failure = err
 				break
 			}

@@ -64,7 +64,10 @@ func (c *Client) Discard(ctx context.Context, u *upload.Upload, session string) 
 // discards the body.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	info, err := backend.StatByHead(hostgate.BeforeGET(ctx), c.openFile, at)
-	if e, ok := errors.AsType[*errcode.Error](err); (err == nil && (info.Size > 0 || info.Decoded)) || (ok && e.Status == 0) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	unanswered := ok && e.Status == 0
+	described := err == nil && (info.Size > 0 || info.Decoded)
+	if described || unanswered {
 		return info, err
 	}
 	req := at.Request()

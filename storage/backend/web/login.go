@@ -70,7 +70,9 @@ func (c *Client) explainLogin(h *hop, e *errcode.Error) {
 	}
 	login, sent := c.loginFor(h)
 	forbidden := sent && e.Status == http.StatusForbidden
-	if (e.Status != http.StatusUnauthorized && e.Code != errcode.Login && !forbidden) || (h.trusted && h.login == "") {
+	rejected := e.Status == http.StatusUnauthorized || e.Code == errcode.Login || forbidden
+	sentAsSupplied := h.trusted && h.login == ""
+	if !rejected || sentAsSupplied {
 		return
 	}
 	server := h.origin()

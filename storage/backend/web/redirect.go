@@ -94,8 +94,7 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	if login != "" || !network.SameOrigin(h.url, target) {
 		n.login = login
 	}
-	if (status == http.StatusSeeOther && n.method != http.MethodHead) ||
-		(n.method == http.MethodPost && (status == http.StatusMovedPermanently || status == http.StatusFound)) {
+	if changesToGET(status, n.method) {
 		n.method = http.MethodGet
 		n.body = nil
 		n.size = 0
@@ -104,4 +103,15 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 		return hop{}, errcode.Errorf(errcode.RedirectBody, "cannot redirect a request body to a different origin")
 	}
 	return n, nil
+}
+
+// changesToGET reports whether a redirect with this status is followed with GET instead of method.
+func changesToGET(status int, method string) bool {
+	switch status {
+	case http.StatusSeeOther:
+		return method != http.MethodHead
+	case http.StatusMovedPermanently, http.StatusFound:
+		return method == http.MethodPost
+	}
+	return false
 }

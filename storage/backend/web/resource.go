@@ -42,8 +42,11 @@ func (c *Client) orEarlierMirror(ctx context.Context, req *backend.Request, last
 func (c *Client) openEarlierMirror(ctx context.Context, req *backend.Request, last hop) *backend.Response {
 	resource := req.Validator.Resource
 	earlier, err := url.Parse(resource)
-	if err != nil || earlier.Host == "" || earlier.RawQuery != "" ||
-		resource == backend.IdentifyURL(last.url) || path.Base(earlier.Path) != path.Base(last.url.Path) {
+	if err != nil || earlier.Host == "" || earlier.RawQuery != "" {
+		return nil
+	}
+	sameName := path.Base(earlier.Path) == path.Base(last.url.Path)
+	if !sameName || resource == backend.IdentifyURL(last.url) {
 		return nil
 	}
 	h, e := last.next(http.StatusTemporaryRedirect, []string{resource})

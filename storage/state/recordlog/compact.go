@@ -324,8 +324,9 @@ func (c *compaction) finish() error {
 	noted, failedGeneration := l.notes.read()
 	l.mu.Lock()
 	err := l.catchUp(noted)
-	if err == nil && (l.view != c.old || l.view.syncFailed || l.view.damage.gap ||
-		failedGeneration == c.old.header.generation) {
+	syncFailed := c.old.syncFailed || failedGeneration == c.old.header.generation
+	outdated := l.view != c.old || syncFailed || c.old.damage.gap
+	if err == nil && outdated {
 		err = errReplaced
 	}
 	end := c.old.end

@@ -174,8 +174,9 @@ func decodeHead(b []byte, m logMarks) (h entryHeader, need int, ok bool) {
 		durable:      binary.LittleEndian.Uint64(b[32:]),
 		bodyChecksum: binary.LittleEndian.Uint64(b[40:]),
 	}
-	if !bytes.Equal(b[:markSize], m.entry[:]) || h.kind < entryPut || h.kind > entryDamaged ||
-		h.keyLen > storage.MaxKey || h.bodyLen > storage.MaxRecordSize {
+	validKind := entryPut <= h.kind && h.kind <= entryDamaged
+	validLengths := h.keyLen <= storage.MaxKey && h.bodyLen <= storage.MaxRecordSize
+	if !bytes.Equal(b[:markSize], m.entry[:]) || !validKind || !validLengths {
 		return h, entryHead, false
 	}
 	need = entryHead + h.keyLen

@@ -318,7 +318,10 @@ func (v *view) read(s location) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !whole || e.kind != foundEntry || e.key != s.key || e.seq != s.seq || e.head.random != s.random {
+	if !whole || e.kind != foundEntry {
+		return nil, errBadEntry
+	}
+	if e.key != s.key || e.seq != s.seq || e.head.random != s.random {
 		return nil, errBadEntry
 	}
 	return e.body(), nil

@@ -18,7 +18,11 @@ func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 	var failed error
 	flags.VisitAll(func(f *pflag.Flag) {
 		value, ok := lookup(EnvVariable(f.Name))
-		if failed != nil || f.Changed || !ok || value == "" || strings.HasPrefix(f.Name, "help") || f.Name == "version" {
+		if !ok || value == "" {
+			return
+		}
+		onlyPrints := strings.HasPrefix(f.Name, "help") || f.Name == "version"
+		if failed != nil || f.Changed || onlyPrints {
 			return
 		}
 		values := []string{value}

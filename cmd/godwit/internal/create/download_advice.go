@@ -22,7 +22,11 @@ const adviceTimeout = 3 * time.Second
 // missing file.
 func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err error) error {
 	scheme := place.SchemeOf(t.GetSource().GetUrl())
-	if (scheme.HasBuckets() || (scheme.ReadsUnchecked() && !scheme.SSH)) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
+	isFTP := scheme.ReadsUnchecked() && !scheme.SSH
+	if !scheme.HasBuckets() && !isFTP {
+		return err
+	}
+	if cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
 		return cli.WithAdvice(err, "The URL is a folder. Use -r to include all of its files.")
 	}
 	return err

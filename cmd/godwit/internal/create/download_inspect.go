@@ -71,7 +71,10 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 		return nil
 	}
 	mayQueue := dl.transfer.GetGroup() != "" || dl.Target.Slots == 1 // a late name would change the order
-	needsAll := dl.input == "" || dl.sums != "" || dl.InOrder || dl.Detached() || dl.sync.GetDryRun() || mayQueue
+	keepsOrder := dl.InOrder || mayQueue
+	isPlainList := dl.input != "" && dl.sums == ""
+	awaitsTransfers := !dl.Detached() && !dl.sync.GetDryRun()
+	needsAll := keepsOrder || !isPlainList || !awaitsTransfers
 	asker := dl.NewNameAsker(s, !needsAll, dl.retryPrinter())
 	mayNameLater := dl.mayNameAllLater(all)
 	if mayNameLater {
@@ -165,7 +168,7 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 	for i, f := range files {
 		a := answers[i]
 		switch {
-		case a.Err != nil && (submit.IsBusy(a.Err) || cli.StoppedWaiting(a.Err) || needsOtherNode(a.Err) || !dl.needsTransfer(f.request.Options)):
+		case a.Err != nil && (isInconclusive(a.Err) || !dl.needsTransfer(f.request.Options)):
 			f.note().Err = a.Err
 		case a.Diverted, a.Page && sendsFiles[scriptOf(f)]:
 			f.note().Err = errcode.Errorf(errcode.WebPage, "server returned an HTML page instead of a file; "+
@@ -176,6 +179,11 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 		f.request.AutoName = (a.Name != "" || place.Nameless(f.request.Source)) && !dl.replacesAnyFile()
 		f.nameless = f.failed()
 	}
+}
+
+// isInconclusive reports whether a name lookup failed for a reason that says nothing about the file.
+func isInconclusive(err error) bool {
+	return submit.IsBusy(err) || cli.StoppedWaiting(err) || needsOtherNode(err)
 }
 
 // replacesAnyFile reports whether the user asked to overwrite an existing file with the server-provided name, even if

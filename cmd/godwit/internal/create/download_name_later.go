@@ -26,7 +26,8 @@ const (
 // mayNameLater reports whether a download can be created before its file name is known. This is not possible with flags
 // that depend on the name.
 func (dl *downloader) mayNameLater(f *file) bool {
-	needsName := dl.sums != "" || dl.partial != "" || dl.ContinueFile || dl.OnlyNewer || dl.sync.GetDryRun()
+	usesExistingFile := dl.partial != "" || dl.ContinueFile || dl.OnlyNewer
+	needsName := usesExistingFile || dl.sums != "" || dl.sync.GetDryRun()
 	isPlain := f.request.Options.GetMethod() == "" && len(f.request.Options.GetMirrors()) == 0
 	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName
 }

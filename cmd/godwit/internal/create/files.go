@@ -104,7 +104,9 @@ type fileCopier struct {
 func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all []*file) (err error) {
 	if c.sync.GetDryRun() {
 		sends := r == downloads && (c.transfer.GetMethod() != "" || c.bodyFile != "")
-		if sends || c.stdout.chosen || len(c.form) > 0 || (r == uploads && len(all) > 0 && all[0].from.isStream()) {
+		readsStream := r == uploads && len(all) > 0 && all[0].from.isStream()
+		hasBody := sends || len(c.form) > 0
+		if hasBody || readsStream || c.stdout.chosen {
 			return cli.Usagef("--dry-run only lists files; do not use it with forms, request bodies, or standard input or output")
 		}
 	}

@@ -93,7 +93,8 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	if err := b.addFolderSettings(ctx, m, from, to); err != nil {
 		return nil, err
 	}
-	if b.removesSource() && from.Scheme().IsLocal() && from.remote == "" && !strings.Contains(source, "://") && endsInDots(source) {
+	isLocalPath := from.Scheme().IsLocal() && from.remote == "" && !strings.Contains(source, "://")
+	if b.removesSource() && isLocalPath && endsInDots(source) {
 		m.Template.Source.Url = urlIn(from.URL(), ".") // without the dot, the node rejects a symlink
 	}
 	return m, nil
@@ -224,7 +225,8 @@ func (b *syncBuilder) warnAboutSuffix() {
 	rules.RemoveSource = b.removesSource()
 	rules.Outbox = b.sync.GetOutbox()
 	rules.BackupSuffix = b.sync.GetBackupSuffix()
-	if rules.DeliversOnce() && rules.BackupSuffix != "" && !rules.KeepsAllBackups() && b.ifExists == "" {
+	backupsMayCollide := rules.BackupSuffix != "" && !rules.KeepsAllBackups()
+	if rules.DeliversOnce() && backupsMayCollide && b.ifExists == "" {
 		b.App.Warn("existing files will not be replaced: backups could overwrite each " +
 			"other; add {time} to --backup-suffix, or use --if-exists overwrite")
 	}

@@ -50,7 +50,9 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 		}
 	}
 	want.Name = upgrade.SyncName(b.flagSet.Name(), source, want)
-	if b.ifExists == "overwrite" && !b.OnlyNewer && !want.GetUpdate() && len(want.GetTemplate().GetObjectHeaders()) > 0 {
+	onlyNewer := b.OnlyNewer || want.GetUpdate()
+	alwaysOverwrites := b.ifExists == "overwrite" && !onlyNewer
+	if alwaysOverwrites && len(want.GetTemplate().GetObjectHeaders()) > 0 {
 		proto.Merge(want.GetTemplate(), &pb.Transfer{Labels: map[string]string{plan.RewriteLabel: "true"}})
 	}
 	return want, nil

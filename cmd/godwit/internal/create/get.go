@@ -230,13 +230,15 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		args = args[:n-1]
 	}
 	dest = c.stdout.redirect(dest)
-	forOne := c.transfer.GetId() != "" || c.out.Path != "" || c.stdout.chosen || len(c.downloader.checksum) > 0 || len(c.mirrors) > 0
+	namesOutput := c.out.Path != "" || c.stdout.chosen
+	describesFile := len(c.downloader.checksum) > 0 || len(c.mirrors) > 0
+	forOne := c.transfer.GetId() != "" || namesOutput || describesFile
 	switch {
 	case len(args) == 0:
 		return nil, cli.Usagef("missing argument: godwit get URL... [DEST]")
 	case len(args) > 1 && forOne:
 		return nil, cli.Usagef("--id, --out, --checksum and --mirror require a single URL, got %d", len(args))
-	case c.forceDirectories && (c.out.Path != "" || c.stdout.chosen):
+	case c.forceDirectories && namesOutput:
 		return nil, cli.Usagef("--force-directories requires the destination to be a folder")
 	case (len(args) > 1 || c.forceDirectories) && dest != "" && !strings.HasSuffix(dest, "/"):
 		dest += "/"

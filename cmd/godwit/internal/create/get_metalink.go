@@ -68,7 +68,11 @@ func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, al
 // gave the destination a Metalink extension, or if the source is a local folder or S3.
 func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
 	url := f.request.Source
-	if !isMetalink(url) || r.stdout.chosen || (f.named && isMetalink(f.request.Destination())) || place.SchemeOf(url).IsStore() {
+	if !isMetalink(url) || place.SchemeOf(url).IsStore() {
+		return []*file{f}, nil
+	}
+	savedAsMetalink := f.named && isMetalink(f.request.Destination())
+	if savedAsMetalink || r.stdout.chosen {
 		return []*file{f}, nil
 	}
 	t := f.request.Message()

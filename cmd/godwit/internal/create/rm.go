@@ -178,7 +178,8 @@ func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets 
 func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 	dryRun := r.sync.GetDryRun()
 	anyDepth := func(t *removalTarget) bool { return t.wildcard != nil && strings.Contains(t.wildcard.Name, "**") }
-	asks := (r.recursive || slices.ContainsFunc(targets, anyDepth)) && !r.yes && !dryRun
+	descends := r.recursive || slices.ContainsFunc(targets, anyDepth)
+	asks := descends && !r.yes && !dryRun
 	batchEnd := 0
 	for i, t := range targets {
 		if i == batchEnd {

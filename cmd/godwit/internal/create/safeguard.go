@@ -178,9 +178,13 @@ func (g *safeguard) findsURL(ctx context.Context, url string, server *pb.Endpoin
 		return false, err
 	}
 	found, err := g.exists(ctx, s, at)
-	w := address.CutWildcard(at.GetUrl())
-	if found || err != nil || w == nil || (!g.moves && !g.removes) {
+	if found || err != nil {
 		return found, err
+	}
+	w := address.CutWildcard(at.GetUrl())
+	removesFiles := g.moves || g.removes
+	if w == nil || !removesFiles {
+		return false, nil
 	}
 	at.Url = w.Folder
 	matches := w.Filter(true).Compile()

@@ -17,7 +17,8 @@ import (
 // existing sync copies in the opposite direction, it asks for confirmation before newer files are overwritten or files
 // are deleted.
 func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, want *pb.Sync) error {
-	overwrites := c.ifExists == "overwrite" || (c.ifExists == "" && !c.removesSource() && !c.sync.GetOutbox())
+	overwritesByDefault := !c.removesSource() && !c.sync.GetOutbox()
+	overwrites := c.ifExists == "overwrite" || (c.ifExists == "" && overwritesByDefault)
 	if want.GetDryRun() || want.GetUpdate() || !overwrites {
 		return nil
 	}

@@ -104,7 +104,9 @@ func (s *Sync) line(m *pb.Sync) string {
 // unknown, or when the space is needed for a reason or an error.
 func (s *Sync) bar(m *pb.Sync) string {
 	p := m.GetProgress()
-	if s.width < minSyncBarColumns || p.GetListing() || p.GetFilesTotal() == 0 || m.GetReason() != "" || m.GetError() != nil {
+	totalUnknown := p.GetListing() || p.GetFilesTotal() == 0
+	hasMessage := m.GetReason() != "" || m.GetError() != nil
+	if s.width < minSyncBarColumns || totalUnknown || hasMessage {
 		return ""
 	}
 	share := float64(p.GetFilesDone()) / float64(p.GetFilesTotal())

@@ -174,8 +174,9 @@ func pauseText(t *pb.Transfer, reason pb.Transfer_PauseReason) string {
 func CodeMisleads(t *pb.Transfer) bool {
 	source := place.SchemeOf(t.GetSource().GetUrl())
 	destination := place.SchemeOf(t.GetDestination().GetUrl())
-	return strings.HasPrefix(t.GetError().GetCode(), "http.") &&
-		(source.HasHost() || destination.HasHost()) && !source.OverHTTP() && !destination.OverHTTP()
+	usesServer := source.HasHost() || destination.HasHost()
+	usesHTTP := source.OverHTTP() || destination.OverHTTP()
+	return strings.HasPrefix(t.GetError().GetCode(), "http.") && usesServer && !usesHTTP
 }
 
 // Reason returns why a transfer is waiting or failed, or "".

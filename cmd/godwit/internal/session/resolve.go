@@ -46,8 +46,11 @@ func (s *Session) ResolveTransfersFor(ctx context.Context, action pb.BulkTransfe
 func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, action pb.BulkTransfersRequest_Action, args []string) error {
 	return resolve(args, "transfers", func(arg string) ([]candidate, error) {
 		found, err := s.matchTransfers(ctx, action, arg)
-		if err != nil || len(found) != 1 || s.Embedded() || found[0].byName || found[0].abbreviates(arg) {
+		if err != nil || len(found) != 1 {
 			return found, err
+		}
+		if s.Embedded() || found[0].byName || found[0].abbreviates(arg) {
+			return found, nil
 		}
 		question := fmt.Sprintf("No transfer has the ID %q. Use %s (%s, %s)?", arg, cli.ShortID(found[0].id), found[0].status, found[0].destination)
 		return found, a.Confirm(ctx, cli.Printable(question), "nothing was changed")

@@ -243,7 +243,8 @@ func unsafeToInterrupt(t *pb.Transfer) bool {
 	u := t.GetUpload()
 	once := u.GetChosenProtocol() == string(outgoing.ProtocolPut) || u.GetChosenProtocol() == string(outgoing.ProtocolPost)
 	idempotent := t.GetMethod() == http.MethodPut || t.GetMethod() == http.MethodDelete
-	return t.GetStatus() == pb.Transfer_RUNNING && once && !idempotent && u.GetIdempotencyKey() == "" && !u.GetRepeatUnsafe()
+	mayRepeat := idempotent || u.GetIdempotencyKey() != "" || u.GetRepeatUnsafe()
+	return t.GetStatus() == pb.Transfer_RUNNING && once && !mayRepeat
 }
 
 // retryCommand returns the command to suggest for retrying a transfer.

@@ -129,7 +129,11 @@ func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 
 // isReported reports whether the full state of t is needed for the final report.
 func (r *Runner) isReported(t *pb.Transfer) bool {
-	return r.App.Structured() || !isRoutine(t) || (r.Hint != nil && r.Hint(t) != "" && r.hints.Add(1) <= maxHints)
+	if r.App.Structured() || !isRoutine(t) {
+		return true
+	}
+	hasHint := r.Hint != nil && r.Hint(t) != ""
+	return hasHint && r.hints.Add(1) <= maxHints
 }
 
 // listRun submits and follows many transfers.

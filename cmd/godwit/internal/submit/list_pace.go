@@ -39,7 +39,9 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 	fits := most == 0 || len(all) <= most || r.InOrder
 	// Create transfers gradually only for a local foreground command. A server needs the whole list to finish it on its
 	// own, and the rest of a piped list would be lost if this command were killed.
-	paced := embedded && !r.Detached() && !r.NoStart && !(r.PipedList && fits) && slices.ContainsFunc(all, (*Request).mayWait)
+	inForeground := embedded && !r.Detached() && !r.NoStart
+	savesWholePipe := r.PipedList && fits
+	paced := inForeground && !savesWholePipe && slices.ContainsFunc(all, (*Request).mayWait)
 	if paced || fits {
 		return paced, nil
 	}

@@ -235,7 +235,8 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		return err
 	}
 	f.awaitAllEvents(ctx, append(earlier, last))
-	if f.session.Embedded() && f.executes && (m.GetSilent() || last.GetSilent() || m.GetOutbox()) {
+	mayHaveTasks := m.GetSilent() || last.GetSilent() || m.GetOutbox()
+	if f.runsHere() && mayHaveTasks {
 		f.awaitOpenTasks(ctx, m, last.GetTask())
 	}
 	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include the earlier run
@@ -252,7 +253,8 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	}
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
-		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && (!f.Quiet.Quiet || f.Verbose) {
+		hasPreview := last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil
+		if hasPreview && (!f.Quiet.Quiet || f.Verbose) {
 			changes := f.session.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges(last)...)
 			if err := progress.PrintSyncEntries(f.App, last.GetArchiveDir() != "", changes); err != nil {
 				return err
@@ -307,7 +309,8 @@ func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 // awaitOpenTasks waits for the sync's other pending notifications. Exiting during a delivery would cause it to be sent twice.
 func (f syncFollower) awaitOpenTasks(ctx context.Context, m *pb.Sync, own string) {
 	for t, err := range f.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
-		if err == nil && t.GetSync() == m.GetName() && t.GetId() != own && (t.GetError() == nil || m.GetOutbox()) {
+		isOtherTask := err == nil && t.GetSync() == m.GetName() && t.GetId() != own
+		if isOtherTask && (t.GetError() == nil || m.GetOutbox()) {
 			f.awaitTask(ctx, f.session, t.GetId())
 		}
 	}
@@ -362,8 +365,12 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 
 // orphaned reports whether the sync is paused only because the process that was running it exited.
 func (f syncFollower) orphaned(m *pb.Sync) bool {
-	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.executes
+	stopped := m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused()
+	return stopped && m.GetError() == nil && f.runsHere()
 }
+
+// runsHere reports whether the sync runs in this process.
+func (f syncFollower) runsHere() bool { return f.session.Embedded() && f.executes }
 
 // endsAtPause reports whether the command should stop waiting for a paused run.
 func (f syncFollower) endsAtPause(ctx context.Context, m *pb.Sync) bool {
@@ -430,7 +437,7 @@ func (f syncFollower) leave(ctx context.Context, name string) {
 	hint := "The sync is still running. To watch it: " + f.command("watch", name)
 	if f.session.InBackground().Syncs[name] {
 		hint = "The sync continues in the background. To stop it: " + f.command("pause", name)
-	} else if f.session.Embedded() && f.executes {
+	} else if f.runsHere() {
 		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
 		f.session.PauseInterrupted(ctx, name)
 	}
@@ -457,7 +464,7 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	case pb.Sync_COMPLETED:
 		return nil
 	case pb.Sync_RUNNING:
-		if f.executes && f.session.Embedded() && !f.session.InBackground().Syncs[name] {
+		if f.runsHere() && !f.session.InBackground().Syncs[name] {
 			return LeftWaiting(m.GetAttention(), f.command("resume", name, "--detach"))
 		}
 		return stillWaiting(m.GetAttention(), "sync", "cancel", name)

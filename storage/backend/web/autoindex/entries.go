@@ -122,8 +122,7 @@ func (p *htmlPage) standsForEntry(link *anchor) bool {
 
 // mayBeFolder reports whether an entry without a trailing slash or an exact size may be a folder.
 func (p *htmlPage) mayBeFolder(link *anchor) bool {
-	_, _, _, isNexus := splitNexus(p.Folder)
-	if p.isApache || p.isCaddy || p.isIIS || p.isPython || isNexus { // these servers always end folder links with a slash
+	if p.marksFolders() {
 		return false
 	}
 	details := strings.ReplaceAll(link.details, "\u00a0", " ")
@@ -131,6 +130,16 @@ func (p *htmlPage) mayBeFolder(link *anchor) bool {
 		return true
 	}
 	return !webpage.HasFileExtension(link.entry.Path) && !patterns().size.MatchString(details)
+}
+
+// marksFolders reports whether the server always ends folder links with a slash.
+func (p *htmlPage) marksFolders() bool {
+	switch {
+	case p.isApache, p.isCaddy, p.isIIS, p.isPython:
+		return true
+	}
+	_, _, _, isNexus := splitNexus(p.Folder)
+	return isNexus
 }
 
 // isBehindProxy reports whether a link points into the listed folder using the internal address of a server behind a

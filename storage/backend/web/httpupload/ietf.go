@@ -128,17 +128,19 @@ func (s *resumption) opened(d *upload.Upload, r *Reply, f *upload.Failure, offse
 	if f == nil {
 		from = r.URL.String()
 	}
+	accepted := f == nil && r.OK()
+	refused := f == nil && !r.OK()
 	switch {
 	case f != nil && len(s.locations) == 0:
 		return upload.Opened{}, f
 	case f == nil && declaresComplete(r.Header):
 		return completedEarly(r)
-	case f == nil && r.OK() && !s.understood(r) && outgoing.Idempotent(d.Method):
+	case accepted && !s.understood(r) && outgoing.Idempotent(d.Method):
 		choice := oneRequest(d.Method, "server treated the resumable upload request as a regular upload")
 		return upload.Opened{Session: outgoing.Session{Protocol: choice.Protocol, Reason: choice.Reason}}, nil
-	case f == nil && r.Status < http.StatusInternalServerError && !r.OK(), f == nil && !r.OK() && len(s.locations) == 0:
+	case refused && (r.Status < http.StatusInternalServerError || len(s.locations) == 0):
 		return upload.Opened{}, ietfRefused(r)
-	case f == nil && r.OK():
+	case accepted:
 		if final := r.Header["Location"]; len(final) > 0 {
 			locations = final
 		}
