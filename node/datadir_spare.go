@@ -36,7 +36,9 @@ type SpareUse struct {
 
 // SpareDataDir returns the folder that a command should use in place of usual, or usual itself.
 func SpareDataDir(usual string, use SpareUse) string {
-	if (use.NeedsRecords && hasRecords(usual)) || (use.LeavesRecords && use.Explicit) {
+	needsUsual := use.NeedsRecords && hasRecords(usual)
+	choseUsual := use.LeavesRecords && use.Explicit
+	if needsUsual || choseUsual {
 		return usual
 	}
 	err := checkRoom(usual)

@@ -43,6 +43,9 @@ func (f field) String() string {
 // isPlainURL reports whether the field's name marks it as the entry's URL.
 func (f field) isPlainURL() bool { return f.role == roleURL && f.subject == "" }
 
+// isDigestCell reports whether the field is a table cell that holds a digest.
+func (f field) isDigestCell() bool { return f.role == roleDigest && !f.member }
+
 // isBeside reports whether two fields may describe the same file. Fields that belong to different elements of an array
 // never do.
 func (f field) isBeside(other field) bool {
@@ -359,7 +362,7 @@ func (b *builder) warnOfURLs(f field) {
 // entriesOf returns the entries that a field describes, or nil if that is ambiguous.
 func entriesOf(files []file, fields []field, f field) []Entry {
 	if f.subject == "" && !slices.ContainsFunc(files, func(x file) bool { return x.subject == "" }) {
-		if len(files) == 1 || (f.role == roleDigest && !f.member && fields[files[0].source].column == f.column-1) {
+		if len(files) == 1 || (f.isDigestCell() && fields[files[0].source].column == f.column-1) {
 			return files[0].entries // the only file, or the one right before this column
 		}
 	}
@@ -367,7 +370,7 @@ func entriesOf(files []file, fields []field, f field) []Entry {
 	for i, x := range files {
 		source := &fields[x.source]
 		switch {
-		case f.role == roleDigest && !f.member && strings.HasSuffix(x.subject, " "+f.subject): // md5_1 and fastq_1
+		case f.isDigestCell() && strings.HasSuffix(x.subject, " "+f.subject): // md5_1 and fastq_1
 			return x.entries
 		case x.subject != f.subject || !f.isBeside(*source):
 		case !f.member, f.role != roleMirror && f.column > 0 && f.column == source.column: // parallel arrays

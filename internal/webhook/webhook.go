@@ -148,7 +148,8 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 // https, by adding a trailing slash, or by permanently changing the path. Other temporary redirects
 // often lead to a login page, which accepts any request.
 func sameReceiver(status int, from, to *url.URL) bool {
-	sameHost := network.SameOrigin(from, to) || (from.Scheme == "http" && to.Scheme == "https" && from.Hostname() == to.Hostname())
+	upgradesToTLS := from.Scheme == "http" && to.Scheme == "https" && from.Hostname() == to.Hostname()
+	sameHost := network.SameOrigin(from, to) || upgradesToTLS
 	switch status {
 	case http.StatusMovedPermanently, http.StatusPermanentRedirect:
 		return sameHost

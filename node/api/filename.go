@@ -66,7 +66,8 @@ func (s *service) reuseName(ctx context.Context, w *wanted) (found bool, e *errc
 	existing := &view.State
 	// A request with a derived ID gets another transfer in place of a stopped one, and the source may offer another name.
 	stopped := existing.Phase == transfer.PhasePaused || existing.Phase == transfer.PhaseIdle
-	if w.HasDerivedID() && (existing.Phase.Terminal() || (w.folder.IsZero() && stopped)) {
+	isReplaced := existing.Phase.Terminal() || (w.folder.IsZero() && stopped)
+	if w.HasDerivedID() && isReplaced {
 		return false, nil
 	}
 	w.NameLater = existing.Spec.NameLater

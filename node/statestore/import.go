@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -265,7 +266,7 @@ func create(ctx context.Context, records storage.RecordStore, key string, body [
 			if err := record.Discard(ctx, records, key); err != nil {
 				return "", fmt.Errorf("remove record %s: %w", key, err)
 			}
-		case n == maxTries || (kind != storage.ErrConflict && kind != storage.ErrUnknown && kind != storage.ErrUnavailable):
+		case n == maxTries || !slices.Contains([]storage.Kind{storage.ErrConflict, storage.ErrUnknown, storage.ErrUnavailable}, kind):
 			return "", fmt.Errorf("write record %s: %w", key, err)
 		}
 	}

@@ -103,7 +103,7 @@ func (g Guard) RealPath(ctx context.Context, at Location, resolve func(context.C
 // Open wraps [Opener.Open] with an access check. Any method other than GET or HEAD counts as a write.
 func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response, error) {
 	use := Stage
-	if req.Method == "" || req.Method == http.MethodGet || req.Method == http.MethodHead {
+	if req.OnlyReads() {
 		use = Read
 	}
 	if g.account != nil {

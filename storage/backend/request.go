@@ -86,6 +86,12 @@ func (r *Request) Location() Location {
 	return Location{End: place.End{Place: place.Of(r.URL), Headers: r.Headers, Network: r.Network}}
 }
 
+// IsGET reports whether the request's method is GET, which is the default.
+func (r *Request) IsGET() bool { return r.Method == "" || r.Method == http.MethodGet }
+
+// OnlyReads reports whether the request's method is GET or HEAD.
+func (r *Request) OnlyReads() bool { return r.IsGET() || r.Method == http.MethodHead }
+
 // DescribesOnly reports whether the request is for metadata only.
 func (r *Request) DescribesOnly() bool { return r.Method == http.MethodHead || r.Length == 0 }
 

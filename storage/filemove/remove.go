@@ -158,7 +158,8 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	}
 	// Reading a small file finds it too, which saves a request to its server. Any other result is examined below.
 	onlyNeedsRead := c.Copy.Backend == nil && c.HasCRC64 && !c.At.Scheme().IsLocal()
-	if isSmall := renamed && before.Size <= backend.SmallFile; isSmall && onlyNeedsRead && c.compare(ctx, aside, before) == nil {
+	isSmall := renamed && before.Size <= backend.SmallFile
+	if isSmall && onlyNeedsRead && c.compare(ctx, aside, before) == nil {
 		return c.takeAside(ctx, aside, before, true, dispose)
 	}
 

@@ -21,7 +21,6 @@ package hedge
 
 import (
 	"context"
-	"net/http"
 	"sync"
 	"sync/atomic"
 
@@ -51,7 +50,7 @@ func (s *Source) Open(ctx context.Context, req backend.Request) (*backend.Respon
 
 // isReplaceable reports whether a second request can continue a response.
 func isReplaceable(req *backend.Request, resp *backend.Response) bool {
-	isGET := (req.Method == "" || req.Method == http.MethodGet) && req.Body == nil && req.OpenBody == nil
+	isGET := req.IsGET() && req.Body == nil && req.OpenBody == nil
 	hasRanges := resp.Ranges && resp.Length > 0 && resp.Validator.Encoding == "" && !resp.Decoded
 	isVerified := resp.Validator.Strong() || req.HasChecksum
 	isStable := isVerified && !req.Growing

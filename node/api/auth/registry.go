@@ -238,7 +238,11 @@ func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot
 func (r *Registry) Lookup(name string) (namespace.Settings, bool) {
 	s := r.current.Load()
 	settings, found := s.Lookup(name)
-	if age := time.Since(s.read); !s.read.IsZero() && (age >= settingsAge || (!found && age >= minInterval)) {
+	maxAge := settingsAge
+	if !found {
+		maxAge = minInterval
+	}
+	if !s.read.IsZero() && time.Since(s.read) >= maxAge {
 		r.startRefresh()
 	}
 	return settings, found

@@ -154,11 +154,13 @@ func (o *Backend) ListPublished(_ context.Context, place string, visit func(back
 	}
 	for _, entry := range entries {
 		info, err := entry.Info()
-		if errors.Is(err, fs.ErrNotExist) || (err == nil && (!info.Mode().IsRegular() || strings.HasPrefix(entry.Name(), "."))) {
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
 			continue
-		}
-		if err != nil {
+		case err != nil:
 			return o.fail("list", place, err)
+		case !info.Mode().IsRegular() || strings.HasPrefix(entry.Name(), "."):
+			continue
 		}
 		if err := visit(backend.Published{Name: filepath.Join(place, entry.Name()), Changed: info.ModTime(), Size: info.Size()}); err != nil {
 			return err

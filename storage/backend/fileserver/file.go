@@ -48,7 +48,8 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	if backend.LacksVersion(req.Validator, r.Validator) || (req.Size >= 0 && f.Size < 0) {
 		return nil, errcode.Errorf(errcode.Range, "server no longer reports the file's size and modification time")
 	}
-	if f.Size >= 0 && ((req.Size >= 0 && req.Size != f.Size) || req.Offset > f.Size) {
+	sizeDiffers := req.Size >= 0 && req.Size != f.Size
+	if f.Size >= 0 && (sizeDiffers || req.Offset > f.Size) {
 		return nil, backend.Changed("size differs")
 	}
 	if f.Size < 0 || (req.Whole && !req.DescribesOnly()) {

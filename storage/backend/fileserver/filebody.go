@@ -159,7 +159,9 @@ func (b *fileBody) checkUnchanged() error {
 	if b.growing && now.Size >= b.file.Size {
 		return nil
 	}
-	if (b.file.Size >= 0 && now.Size != b.file.Size) || (!b.file.Modified.IsZero() && !now.Modified.Equal(b.file.Modified)) {
+	sizeChanged := b.file.Size >= 0 && now.Size != b.file.Size
+	timeChanged := !b.file.Modified.IsZero() && !now.Modified.Equal(b.file.Modified)
+	if sizeChanged || timeChanged {
 		return errcode.Errorf(errcode.SourceChanged, "file changed while being read")
 	}
 	return nil

@@ -80,7 +80,7 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	}
 	// If the server rejects SIZE and MDTM for a file whose size it reported earlier, the file was removed. Otherwise
 	// try RETR anyway, because some servers reply 550 to SIZE even for files that can be downloaded.
-	if code := codeOf(refusal); info == fileserver.UnknownFile && (code == codeFileUnavailable || code == codeFileBusy) {
+	if code := codeOf(refusal); info == fileserver.UnknownFile && refusesFile(code) {
 		if code == codeFileUnavailable && req.Size >= 0 {
 			return nil, refusal
 		}

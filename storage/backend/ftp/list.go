@@ -193,7 +193,7 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 // reply text: servers send the same codes, even with "No such file or directory", for unreadable folders.
 func saysEmpty(err error) bool {
 	r, ok := errors.AsType[*reply](err)
-	if !ok || (r.code != codeFileUnavailable && r.code != codeFileBusy) || r.mentions(denials...) {
+	if !ok || !refusesFile(r.code) || r.mentions(denials...) {
 		return false
 	}
 	return r.mentions("no files found", "directory is empty", "empty directory")

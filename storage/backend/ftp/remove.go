@@ -33,7 +33,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 		return nil
 	case code == 0:
 		return network.Describe(ctx, err, u.Host)
-	case (code == codeFileUnavailable || code == codeFileBusy) && c.lacks(ctx, at, path.Base(u.Path)):
+	case refusesFile(code) && c.lacks(ctx, at, path.Base(u.Path)):
 		return nil
 	case isPermanent(err):
 		return errcode.Errorf(errcode.Status, "failed to remove file: %v", err)

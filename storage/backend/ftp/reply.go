@@ -73,6 +73,9 @@ func codeOf(err error) int {
 	return 0
 }
 
+// refusesFile reports whether a reply code says that a file is unavailable, permanently or for now.
+func refusesFile(code int) bool { return code == codeFileUnavailable || code == codeFileBusy }
+
 // isRefusal reports whether the server rejected a command without closing the connection.
 func isRefusal(err error) bool { return codeOf(err) != 0 && codeOf(err) != codeClosing }
 

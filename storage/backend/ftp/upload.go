@@ -190,10 +190,7 @@ func (c *uploadConn) findUnsized(name string, refusal error) (fileserver.Entry, 
 		there.Exists = true
 		return there, nil
 	}
-	unavailable := func(err error) bool {
-		return codeOf(err) == codeFileUnavailable || codeOf(err) == codeFileBusy
-	}
-	there.Missing = err == nil || unavailable(err) || unavailable(refusal)
+	there.Missing = err == nil || refusesFile(codeOf(err)) || refusesFile(codeOf(refusal))
 	return there, nil
 }
 

@@ -76,7 +76,9 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	if e != nil {
 		return nil, e
 	}
-	if want := req.Validator.ETag; (want != "" && want != r.Validator.ETag) || (req.Size >= 0 && req.Size != r.Size) {
+	hashDiffers := req.Validator.ETag != "" && req.Validator.ETag != r.Validator.ETag
+	sizeDiffers := req.Size >= 0 && req.Size != r.Size
+	if hashDiffers || sizeDiffers {
 		_ = r.Body.Close() // discard the content
 		return nil, backend.Changed("hash on the hub differs")
 	}

@@ -87,8 +87,7 @@ func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Er
 	// Some servers respond to a range that covers the whole content as if no range had been
 	// requested, so rely on Accept-Ranges. Only GET supports ranges (RFC 9110, section 14.2),
 	// whatever the response claims.
-	r.Ranges = req.Offset == 0 && (req.Method == "" || req.Method == http.MethodGet) &&
-		strings.EqualFold(a.header.Get("Accept-Ranges"), "bytes")
+	r.Ranges = req.Offset == 0 && req.IsGET() && strings.EqualFold(a.header.Get("Accept-Ranges"), "bytes")
 	if req.Offset > 0 && a.ranged {
 		return r, nil
 	}

@@ -59,8 +59,7 @@ func (c *Client) Close() { c.routes.Close() }
 // If a response does not identify its version, the request is repeated with If-Range, which makes the server compare
 // versions. Other requests omit If-Range, because some servers respond to it with the whole content.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
-	reads := req.Method == "" || req.Method == http.MethodGet || req.Method == http.MethodHead
-	if !reads || !autoindex.MayBeNexus(req.URL) {
+	if !req.OnlyReads() || !autoindex.MayBeNexus(req.URL) {
 		return c.OpenObserved(ctx, req, nil)
 	}
 	if u, err := url.Parse(req.URL); err == nil {

@@ -9,6 +9,7 @@ import (
 	"context"
 	"mime"
 	"net/http"
+	"slices"
 	"strings"
 
 	"godwit/internal/network"
@@ -216,7 +217,7 @@ func (c *Client) deleteWith(ctx context.Context, at backend.Location, conditions
 		return e
 	}
 	r, f := c.change(ctx, at, httpupload.Message{Method: http.MethodDelete, Header: conditions, Once: true})
-	if f == nil && r.Status != http.StatusOK && r.Status != http.StatusNoContent && r.Status != http.StatusNotFound {
+	if f == nil && !slices.Contains([]int{http.StatusOK, http.StatusNoContent, http.StatusNotFound}, r.Status) {
 		f = refused(r, "remove the file")
 	}
 	if f != nil {

@@ -204,7 +204,9 @@ func (dl *downloader) merge(first, again *file) error {
 	first.note().Repeats = append(first.note().Repeats, int(again.line))
 	a := merged.entry
 	b := again.read().entry
-	if (len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)) || (len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)) {
+	mirrorsDiffer := len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)
+	headersDiffer := len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)
+	if mirrorsDiffer || headersDiffer {
 		dl.warn("duplicate download in list; only the mirrors and headers from the first entry are used")
 	}
 	return nil

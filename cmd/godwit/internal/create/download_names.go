@@ -17,7 +17,9 @@ import (
 // asksServerForName reports whether a download without an explicit name gets its file name from the
 // server.
 func (dl *downloader) asksServerForName(from operand) bool {
-	return (from.Scheme().HasHost() && place.Nameless(from.URL())) || (dl.contentDisposition && from.Scheme().OverHTTP())
+	isNameless := from.Scheme().HasHost() && place.Nameless(from.URL())
+	prefersHeader := dl.contentDisposition && from.Scheme().OverHTTP()
+	return isNameless || prefersHeader
 }
 
 // setName changes the last segment of a destination.

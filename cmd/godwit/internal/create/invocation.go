@@ -179,5 +179,6 @@ func (inv *invocation) removesSource() bool {
 
 // destroys reports whether the command removes files from the source or destination.
 func (inv *invocation) destroys() bool {
-	return inv.removes || inv.removesSource() || inv.delete != "" || inv.sync.GetDeleteExcluded()
+	deletesAtDestination := inv.delete != "" || inv.sync.GetDeleteExcluded()
+	return inv.removes || inv.removesSource() || deletesAtDestination
 }

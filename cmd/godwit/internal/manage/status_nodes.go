@@ -55,8 +55,10 @@ func (c clusterStatus) checkDrained() error {
 
 // inOutage reports whether jobs are blocked because a node they depend on cannot reach the state store.
 func (c clusterStatus) inOutage() bool {
-	return slices.ContainsFunc(c, func(n *pb.Node) bool { return n.GetImpairment() == noStore && n.GetShards() > 0 }) ||
-		(c.withoutStore() != "" && !slices.ContainsFunc(c, func(n *pb.Node) bool { return nodeResult(n) == resultAlive }))
+	if slices.ContainsFunc(c, func(n *pb.Node) bool { return n.GetImpairment() == noStore && n.GetShards() > 0 }) {
+		return true
+	}
+	return c.withoutStore() != "" && !slices.ContainsFunc(c, func(n *pb.Node) bool { return nodeResult(n) == resultAlive })
 }
 
 // withoutStore returns the comma-separated names of the nodes that cannot reach the state store.

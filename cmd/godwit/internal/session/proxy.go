@@ -24,7 +24,8 @@ var proxyFailures = []errcode.Code{
 func mayBeProxyFailure(e *pb.Error, work *pb.Transfer) bool {
 	isForwarded := func(end *pb.Endpoint) bool { return place.SchemeOf(end.GetUrl()).Proxy == place.HTTPProxy }
 	isRefusal := slices.Contains([]string{"FORBIDDEN", "BAD_GATEWAY", "SERVICE_UNAVAILABLE", "GATEWAY_TIMEOUT"}, e.GetWebErrorStatus())
-	return slices.Contains(proxyFailures, errcode.Code(e.GetCode())) || (isRefusal && (isForwarded(work.GetSource()) || isForwarded(work.GetDestination())))
+	isRefusedInTransit := isRefusal && (isForwarded(work.GetSource()) || isForwarded(work.GetDestination()))
+	return isRefusedInTransit || slices.Contains(proxyFailures, errcode.Code(e.GetCode()))
 }
 
 // RenewProxy applies this command's proxy environment variables to a local transfer that cannot reach its server, since

@@ -79,8 +79,11 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 		// If files from an earlier download are being kept, use the same commit for the rest. If all files already
 		// exist, there is nothing to download.
 		commit, err := previousCommit(ctx, s, repository, files)
-		if commit != "" || err != nil || (!r.ContinueFile && !slices.ContainsFunc(files, isMissing)) {
+		if commit != "" || err != nil {
 			return commit, err
+		}
+		if !r.ContinueFile && !slices.ContainsFunc(files, isMissing) {
+			return "", nil
 		}
 	}
 	q := ensurer{session: s, note: r.note}
