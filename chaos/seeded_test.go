@@ -36,8 +36,8 @@ func seeded(name string) bool { return strings.Contains(seededBug, name) }
 `
 )
 
-// gateSeeds is the number of seeds that CI simulates.
-const gateSeeds = 30
+// searchSeeds is the number of seeds that the nightly search simulates.
+const searchSeeds = 30
 
 // simulatedBug is a bug that the simulation must catch.
 type simulatedBug struct {
@@ -209,7 +209,7 @@ func buildSeeded(t *testing.T, pkg string, command ...string) string {
 	return program
 }
 
-// TestSimulatedBugsAreSeen_Long simulates the seeds of CI with each bug, until one breaks a promise that the
+// TestSimulatedBugsAreSeen_Long simulates the first seeds with each bug, until one breaks a promise that the
 // bug endangers.
 func TestSimulatedBugsAreSeen_Long(t *testing.T) {
 	speedtest.Long(t)
@@ -236,7 +236,7 @@ func TestSimulatedBugsAreSeen_Long(t *testing.T) {
 				Env:     []string{bugVariable + "=" + name},
 				Folder:  t.TempDir(),
 				Seed:    1,
-				Seeds:   gateSeeds,
+				Seeds:   searchSeeds,
 				Mix:     bug.mix,
 				Workers: 1,
 				Ended:   ended,
