@@ -69,10 +69,9 @@ type Attachment struct {
 	err error
 }
 
-// Attach starts a node in this process. It shows the jobs of all processes on the data folder, but runs only those that
-// it is asked to. The context applies only to the start.
-func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
-	full, err := config.Config{
+// NodeConfig returns the validated configuration of the node.
+func (cfg EmbedConfig) NodeConfig() (config.Config, error) {
+	return config.Config{
 		Name:         EmbeddedName,
 		DataDir:      cfg.DataDir,
 		Version:      cfg.Version,
@@ -80,6 +79,12 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 		Slots:        cfg.Slots,
 		MemoryBudget: cfg.MemoryBudget,
 	}.Validate()
+}
+
+// Attach starts a node in this process. It shows the jobs of all processes on the data folder, but runs only those that
+// it is asked to. The context applies only to the start.
+func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
+	full, err := cfg.NodeConfig()
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ var (
 	// process has got far enough.
 	looks = regexp.MustCompile(`^(godwit (status|transfer ls|node ls)|cat \w|grep )`)
 	// underWay matches the JSON of a transfer that has stored data. Its group is the transfer's node.
-	underWay = regexp.MustCompile(`(?s)"bytesDone": "[1-9].*?"node": "(\w+)"`)
+	underWay = regexp.MustCompile(`(?s)"bytesDone": "[1-9].*?"node": "([\w-]+)"`)
 )
 
 // guidePages returns the pages of the guide in the order in which they are read.

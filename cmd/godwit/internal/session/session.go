@@ -111,6 +111,9 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if err := t.makeRoom(dir); err != nil {
 		return nil, err
 	}
+	if _, err := t.embedConfig(a, dir).NodeConfig(); err != nil { // a background worker could only log the error
+		return nil, err
+	}
 	b := newBackgroundWork(a, t, dir)
 	s := &Session{app: a, background: b}
 	if t.Detach.On {
