@@ -111,19 +111,20 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if err := t.makeRoom(dir); err != nil {
 		return nil, err
 	}
-	if _, err := t.embedConfig(a, dir).NodeConfig(); err != nil { // a background worker could only log the error
+	cfg := t.embedConfig(a, dir)
+	if _, err := cfg.NodeConfig(); err != nil { // a background worker could only log the error
 		return nil, err
 	}
 	b := newBackgroundWork(a, t, dir)
 	s := &Session{app: a, background: b}
 	if t.Detach.On {
 		// Start this command's worker before resuming other jobs, because it takes over those of the previous worker.
-		if err = b.openHandover(ctx, &t.Detach, t.embedConfig(a, dir)); err == nil {
+		if err = b.openHandover(ctx, &t.Detach, cfg); err == nil {
 			err = b.handover.Connect(ctx)
 		}
 		s.local = b.handover
 	} else {
-		s.node = &embeddedNode{start: func(ctx context.Context) (runningNode, error) { return node.Attach(ctx, t.embedConfig(a, dir)) }}
+		s.node = &embeddedNode{start: func(ctx context.Context) (runningNode, error) { return node.Attach(ctx, cfg) }}
 		s.local = s.node
 		_, err = s.node.current(ctx)
 	}
