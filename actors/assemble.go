@@ -122,6 +122,7 @@ func newSystem(cfg Config) *System {
 	s.spool = &spool.Spool{
 		Stores:      stores,
 		Folder:      cfg.SpoolURL,
+		Tag:         cfg.SpoolTag,
 		Find:        s.router.Get,
 		DropTimeout: cfg.CallTimeout,
 		Logger:      cfg.Logger,

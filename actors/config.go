@@ -153,6 +153,8 @@ type Config struct {
 	// SpoolURL is the folder for spooled content, such as "file:///spool/" or "s3://bucket/spool/". It is empty if this
 	// node does not spool content.
 	SpoolURL string
+	// SpoolTag is appended to the names of partial spool files. It may be empty.
+	SpoolTag string
 	// Retention is how long finished transfers are kept. The default is 7 days.
 	Retention time.Duration
 	// ResultKeys returns the secret keys that nodes use to recognize objects written by their own transfers. New

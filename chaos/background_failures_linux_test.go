@@ -267,6 +267,22 @@ func TestWorkWaitsForItsAgent(t *testing.T) {
 	l.reads("ended", "COMPLETED\n")
 }
 
+func TestDetachReportsASuspendedWorker(t *testing.T) {
+	l := newLaptop(t)
+	l.run("godwit get --detach $URL/a")
+	l.awaitHeld("a")
+	l.signalKeepers(syscall.SIGSTOP)
+	second := l.start("exec godwit get --detach $URL/free")
+	err := second.AwaitStderr(afterBuild(t, waitTimeout), "waiting for the background process")
+	l.signalKeepers(syscall.SIGCONT)
+	l.check(err)
+	l.release()
+	if got := wait(t, second); got.code != 0 {
+		t.Errorf("got exit code %d: %s", got.code, got.stderr)
+	}
+	l.awaitQuiet()
+}
+
 func TestSleepAndAnotherNetwork(t *testing.T) {
 	l := newLaptop(t)
 	l.startBig()

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -76,6 +77,27 @@ func TestNextCommandRemovesKilledStream(t *testing.T) {
 		t.Errorf("got %q, want a canceled upload", got)
 	}
 	w.wantObject(nil)
+	w.wantNoLeftovers()
+}
+
+func TestNextCommandRemovesKilledSpoolBesideALiveOne(t *testing.T) {
+	t.Parallel()
+	w := newStreamWorld(t)
+	live := w.startPut(dumpURL)
+	w.feed(live, w.dump[:2*mib])
+	p := w.startPut("s3://bucket/killed")
+	w.feed(p, w.dump[:2*mib])
+	w.check(p.Signal(syscall.SIGKILL))
+	p.input.Close()
+	wait(t, p.Process)
+	w.shell(0, `"$0" status`)
+	partial := slices.DeleteFunc(files(t, w.data), func(name string) bool { return !strings.HasSuffix(name, ".godwit-part") })
+	if len(partial) != 1 {
+		t.Errorf("got partial files %q, want only that of the live command", partial)
+	}
+	live.input.Close()
+	w.exits(live.Process, 0)
+	w.wantObject(w.dump[:2*mib])
 	w.wantNoLeftovers()
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"godwit/node/config"
@@ -147,20 +148,32 @@ func runEmbedded(ctx context.Context, n *Node) (*Attachment, error) {
 	}
 }
 
-// clearSpool removes partial spool files left by a killed process. They may be in use if other processes are alive,
-// which is checked after the listing.
+// spoolTagPrefix precedes the incarnation of an embedded node in the names of its partial spool files.
+const spoolTagPrefix = "-by-"
+
+// clearSpool removes partial spool files left by a killed process. Which processes are alive is checked after the
+// listing. A file without a tag may belong to any of them.
 func clearSpool(folder, dataDir string) error {
 	entries, err := os.ReadDir(folder)
-	if errors.Is(err, fs.ErrNotExist) || (len(entries) > 0 && len(takenSeats(dataDir)) > 1) {
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	for _, entry := range entries {
 		// Partial spool files start with a dot; complete ones do not.
-		if strings.HasPrefix(entry.Name(), ".") {
+		if strings.HasPrefix(entry.Name(), ".") && !mayBeInUse(entry.Name(), takenSeats(dataDir)) {
 			err = errors.Join(err, os.Remove(filepath.Join(folder, entry.Name())))
 		}
 	}
 	return err
+}
+
+// mayBeInUse reports whether one of the seats, which include that of this process, may be writing a partial spool file.
+func mayBeInUse(name string, seats []string) bool {
+	_, tag, isTagged := strings.Cut(name, spoolTagPrefix)
+	if !isTagged {
+		return len(seats) > 1
+	}
+	return slices.ContainsFunc(seats, func(seat string) bool { return strings.HasPrefix(tag, readHolder(seat).Incarnation) })
 }
 
 // HTTPClient returns a client that sends requests for [AttachedURL] to the node.

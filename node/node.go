@@ -520,6 +520,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 			return nil, &config.Error{Key: "data-dir", Message: "cannot share folder with other commands", Err: err}
 		}
 		cfg.Incarnation = n.role.seat.holder.Incarnation
+		cfg.SpoolTag = spoolTagPrefix + cfg.Incarnation
 		cfg.Siblings = n.siblings
 		cfg.OnSelfChanged = n.siblings.became
 		cfg.Identity = n.identity

@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"time"
 
 	"godwit/internal/panics"
 	"godwit/internal/retry"
@@ -34,6 +35,8 @@ type Handover struct {
 	variables Variables
 	users     *os.File
 	client    *http.Client
+	// waiting is [node.EmbedConfig.Waiting].
+	waiting func(why string)
 	// Restarted, if not nil, is called when the worker had to be started again.
 	Restarted func(context.Context)
 
@@ -59,7 +62,7 @@ func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
 	if os.Getpid() == 1 {
 		return nil, ErrInit
 	}
-	h := &Handover{folder: Folder{r.Config.DataDir}, launcher: r.Launcher, variables: r.Variables}
+	h := &Handover{folder: Folder{r.Config.DataDir}, launcher: r.Launcher, variables: r.Variables, waiting: r.Config.Waiting}
 	h.setup = r.setup()
 	h.client = &http.Client{Transport: node.SocketTransport(h.dial)}
 	var err error
@@ -129,8 +132,15 @@ func (f Folder) checkSpace() error {
 	return probe.Close()
 }
 
+// silentConnect is how long Connect waits before it tells the user why.
+const silentConnect = 5 * time.Second
+
 // Connect starts the background worker if necessary, and waits until its node is ready.
 func (h *Handover) Connect(ctx context.Context) error {
+	if h.waiting != nil {
+		tell := func() { h.waiting("waiting for the background process, which does not respond; it may be suspended") }
+		defer time.AfterFunc(silentConnect, panics.Guard(ctx, tell)).Stop()
+	}
 	for {
 		conn, _, err := h.await(ctx)
 		if err != nil {

@@ -26,6 +26,8 @@ type Spool struct {
 	Stores ends.Stores
 	// Folder is the URL of the spool folder, with a trailing slash, or "" if this node has none.
 	Folder string
+	// Tag is appended to the names of partial files, so that other processes can tell who is writing them.
+	Tag string
 	// Find returns an existing transfer.
 	Find func(ctx context.Context, id string) (*record.View, error)
 	// DropTimeout is the timeout for removing incomplete content.
@@ -46,7 +48,7 @@ func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 		return "", 0, e
 	}
 	store := s.Stores.For(ctx).At(url)
-	info, err := s.write(ctx, store, url, record.NewNonce()+record.NewNonce(), r)
+	info, err := s.write(ctx, store, url, record.NewNonce()+record.NewNonce()+s.Tag, r)
 	if err != nil {
 		return "", 0, spoolError(err)
 	}
