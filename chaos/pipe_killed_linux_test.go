@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -73,9 +74,32 @@ func TestNextCommandRemovesKilledStream(t *testing.T) {
 	w.check(p.Signal(syscall.SIGKILL))
 	p.input.Close()
 	wait(t, p.Process)
-	if got := w.shell(0, `"$0" status`).stdout; !strings.Contains(got, "canceled") || strings.Contains(got, "transfer resume") {
+	// Neither a command without credentials nor a silent bucket may keep the parts from being removed later.
+	w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
+		if c.Op != "AbortMultipartUpload" {
+			return s3test.Fault{}
+		}
+		return s3test.Fault{Status: 403, Code: "AccessDenied"}
+	})
+	got := w.shell(0, `env -u AWS_ACCESS_KEY_ID -u AWS_SECRET_ACCESS_KEY AWS_EC2_METADATA_DISABLED=true "$0" status`).stdout
+	if !strings.Contains(got, "canceled") || strings.Contains(got, "transfer resume") {
 		t.Errorf("got %q, want a canceled upload", got)
 	}
+	ended := make(chan struct{})
+	answer := sync.OnceFunc(func() { close(ended) })
+	defer answer()
+	w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
+		if c.Op != "AbortMultipartUpload" {
+			return s3test.Fault{}
+		}
+		faulttest.Hit(t)
+		<-ended
+		return s3test.Fault{Drop: true}
+	})
+	w.shell(0, `"$0" status`)
+	answer()
+	w.s3.SetFaults(nil)
+	w.shell(0, `"$0" status`)
 	w.wantObject(nil)
 	w.wantNoLeftovers()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -20,6 +21,9 @@ type removal struct {
 	purgers       []*actor.PID // Purge senders, notified once the record is deleted
 	recordDeleted bool
 }
+
+// pipeAbortTimeout limits one attempt to remove the parts of a streamed upload.
+const pipeAbortTimeout = 5 * time.Second
 
 // remove aborts an unfinished object, or deletes an upload on the server.
 func (t *transferActor) remove(ctx actor.Context, e transfer.Remove) {
@@ -49,8 +53,20 @@ func (t *transferActor) abort(e transfer.Remove) func(context.Context) *errcode.
 		return t.discard(e)
 	}
 	store := t.cfg.Stores.ForRemoval(&t.state.Spec)
+	// The parts of a killed pipe are removed by whichever command runs next. That command must not be held up for long,
+	// and leaves them to a later one if it has no credentials.
+	piped := t.state.Spec.Piped()
+	leaveToOthers := piped && !t.state.Purging && t.cfg.Stores.LacksCredentials(&t.state.Spec)
 	return func(c context.Context) *errcode.Error {
+		if piped {
+			var cancel context.CancelFunc
+			c, cancel = context.WithTimeout(c, pipeAbortTimeout)
+			defer cancel()
+		}
 		err := store.Abort(c, backend.Upload(e.Upload))
+		if err != nil && leaveToOthers {
+			return backend.StoreError(err)
+		}
 		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) || errcode.IsUnmounted(err) {
 			t.cfg.Logger.WarnContext(c, "failed to remove incomplete upload", slog.String("transfer", t.ID), slog.Any("error", err))
 			return nil
