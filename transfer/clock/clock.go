@@ -28,8 +28,15 @@ func (g Gaps) After(from, to time.Time) Gaps {
 	if to.After(from) {
 		return append(slices.Clip(g), Gap{from, to})
 	}
-	// The clock will show the times after to again, now with the process running.
-	return slices.DeleteFunc(slices.Clone(g), func(gap Gap) bool { return gap.To.After(to) })
+	// The clock will show the times after to again, now with the process running. The rest of a gap remains, because a
+	// clock that drifted during sleep is often set back a little just after waking.
+	kept := slices.DeleteFunc(slices.Clone(g), func(gap Gap) bool { return !gap.From.Before(to) })
+	for i := range kept {
+		if kept[i].To.After(to) {
+			kept[i].To = to
+		}
+	}
+	return kept
 }
 
 // Missed returns how much of the time since a job last changed was not spent awake. It is negative if the clock was set

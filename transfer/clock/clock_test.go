@@ -24,6 +24,8 @@ func TestMissed(t *testing.T) {
 	}{
 		"sleep":                 {slept, noon, at(9 * time.Minute), at(9 * time.Hour), 8 * time.Hour},
 		"two sleeps":            {slept.After(at(9*time.Hour), at(10*time.Hour)), noon, noon, at(day), 9 * time.Hour},
+		"set back after waking": {slept.After(at(8*time.Hour+2*time.Minute), at(8*time.Hour)), noon, noon, at(9 * time.Hour), 8*time.Hour - time.Minute},
+		"set back after a boot": {Gaps{{To: at(14 * day)}}.After(at(14*day), at(13*day)), noon, noon, at(15 * day), 13 * day},
 		"shutdown":              {Gaps{{To: at(14 * day)}}, noon, at(time.Hour), at(15 * day), 14*day - time.Hour},
 		"shutdown in attempt":   {Gaps{{To: at(14 * day)}}, noon, time.Time{}, at(15 * day), 14 * day},
 		"clock is set":          {Gaps{{To: epoch}}.After(epoch, noon), epoch, epoch, at(time.Hour), noon.Sub(epoch)},
