@@ -3,11 +3,17 @@
 package systemtest
 
 import (
+	"context"
+	"io"
 	"math"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
@@ -118,6 +124,46 @@ func TestScriptStopsWaitingAndKeepsInput(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestResumeEndsTheLongDelayOfAnInterruptedTransfer(t *testing.T) {
+	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	content := strings.Repeat("x", 512<<10)
+	var repaired atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Length", strconv.Itoa(len(content)))
+		_, _ = io.WriteString(w, content[1:])
+		if repaired.Load() {
+			_, _ = io.WriteString(w, "x")
+		}
+	}))
+	defer server.Close()
+	w := newCopyWorld(t)
+	command := func(ctx context.Context, args ...string) string {
+		var out lockedBuffer
+		run(ctx, append(args, "--data-dir", w.data), strings.NewReader(""), &out, &out)
+		return out.String()
+	}
+	ctx, interrupt := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer interrupt()
+	output := make(chan string, 1)
+	go func() {
+		output <- command(ctx, "get", server.URL+"/f.bin", t.TempDir()+"/", "--id", "f", "--retries", "0", "--retry-for", "14d")
+	}()
+	for tick := time.Tick(time.Second); !strings.Contains(command(ctx, "transfer", "show", "f", "-o", "json"), "less often"); {
+		select {
+		case out := <-output:
+			t.Fatalf("the retries were not slowed down:\n%s", out)
+		case <-tick:
+		}
+	}
+	interrupt()
+	<-output
+	repaired.Store(true)
+	w.godwit(t, 0, "transfer", "resume", "f")
 }
 
 func TestKeptInputDoesNotBlockTheNextRun(t *testing.T) {

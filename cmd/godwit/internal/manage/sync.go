@@ -56,7 +56,7 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 			Use:     "resume NAME",
 			Short:   "Resume a paused sync and show its progress",
 			Example: "  godwit sync resume nightly\n  godwit sync resume --all",
-		}, true, (*session.Session).ResumeSync),
+		}, true, resumeSync),
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "approve NAME",
 			Short:   "Approve pending deletions and show their progress",
@@ -74,6 +74,15 @@ func newSyncVerb[T any](a *cli.App, v session.Verb[T]) *cobra.Command {
 // requestedSync returns the state of the named sync for its most recently requested run.
 func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
 	return submit.CurrentRun(ctx, s, name, 0)
+}
+
+// resumeSync is like [resumeTransfer], for a sync.
+func resumeSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
+	m, err := s.ResumeSync(ctx, name)
+	if err == nil && m.GetAttentionDeadline() != nil {
+		return s.ResumeSync(ctx, name)
+	}
+	return m, err
 }
 
 func acknowledgeSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync

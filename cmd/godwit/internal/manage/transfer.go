@@ -61,7 +61,7 @@ func NewTransfer(a *cli.App) *cobra.Command {
 			name:   "resume",
 			action: pb.BulkTransfersRequest_RESUME,
 			short:  "Resume paused transfers",
-			do:     (*session.Session).Resume,
+			do:     resumeTransfer,
 			runs:   "PAUSED",
 		}),
 		newTransferCommand(a, transferVerb{
@@ -79,6 +79,16 @@ func NewTransfer(a *cli.App) *cobra.Command {
 		}),
 		newTransferCancel(a), newTransferRm(a),
 	)
+}
+
+// resumeTransfer makes a transfer try at once. If a transfer with slowed retries has lost its process, the first request
+// only takes it over, as a background worker's request does after a reboot, and the second ends its delay.
+func resumeTransfer(s *session.Session, ctx context.Context, id string) (*pb.Transfer, error) { //nolint:revive // has the signature of (*Session).Retry
+	t, err := s.Resume(ctx, id)
+	if err == nil && session.WouldHaveFailed(t) {
+		return s.Resume(ctx, id)
+	}
+	return t, err
 }
 
 func acknowledgeTransfer(s *session.Session, ctx context.Context, id string) (*pb.Transfer, error) { //nolint:revive // has the signature of (*Session).Retry
