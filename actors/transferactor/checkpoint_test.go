@@ -69,3 +69,26 @@ func TestCheckpointsFollowTheBytesAtRisk(t *testing.T) {
 		})
 	}
 }
+
+func TestClusterFlushesBeforeEachCheckpoint(t *testing.T) {
+	t.Parallel()
+	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
+		const rate = 32 << 10
+		var flushes atomic.Int64
+		c.Hook = faulttest.Optional(t, func(call storagetest.Call) storagetest.Fault {
+			if call.Op == storagetest.OpSync {
+				flushes.Add(1)
+			}
+			return storagetest.Fault{}
+		})
+		c.Source = actorstest.NewSource(t, 70*rate)
+		c.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: rate} }
+		sys := c.Start("n1")
+		c.Create(sys, c.Spec("t", systemtest.OneConnection), true)
+		systemtest.Settle(time.Minute)
+		if n := flushes.Load(); n < 5 {
+			c.Errorf("the file was flushed %d times in a minute", n)
+		}
+		c.Completed(sys, "t")
+	})
+}

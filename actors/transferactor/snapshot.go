@@ -212,7 +212,9 @@ func (t *transferActor) syncParts(ctx actor.Context) func(context.Context) {
 	if up == (transfer.UploadRef{}) || stored == 0 {
 		return func(context.Context) {}
 	}
-	if t.onlyProgressed() && t.io.flushed > 0 && stored-t.io.flushed < transfer.CheckpointBytes {
+	littleAtRisk := t.io.flushed > 0 && stored-t.io.flushed < transfer.CheckpointBytes
+	// Other nodes copy the parts that the record lists, and over NFS they see only flushed data.
+	if t.cfg.Alone && t.onlyProgressed() && littleAtRisk {
 		return func(context.Context) {} // after a reboot, the store verifies the parts that were not flushed
 	}
 	t.io.flushed = stored
