@@ -175,6 +175,10 @@ const RewriteLabel = "godwit/rewrite"
 // IgnoreExtraLabel is the label that allows a copy not to count the files that exist only at the destination.
 const IgnoreExtraLabel = "godwit/ignore-extra"
 
+func (s *Spec) ignoresExtra() bool {
+	return s.Template.Labels[IgnoreExtraLabel] != "" && s.isCommand("cp") && s.Delete == ""
+}
+
 // Rewrites reports whether unchanged files are copied again to update their headers.
 func (s *Spec) Rewrites() bool {
 	return s.Template.Labels[RewriteLabel] != "" && s.compareMode() == CompareOrOverwrite
@@ -223,7 +227,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		CompareMode:       s.compareMode(),
 		IgnoresTimes:      s.ignoresTimes(),
 		Rewrites:          s.Rewrites(),
-		IgnoresExtra:      s.Template.Labels[IgnoreExtraLabel] != "" && s.isCommand("cp") && s.Delete == "",
+		IgnoresExtra:      s.ignoresExtra() && run <= 1, // a later run would take the destination for emptied
 		IfExists:          s.IfExists,
 		Delete:            s.Delete,
 		Backups:           s.BackupSuffix != "" || s.BackupDir != "",
