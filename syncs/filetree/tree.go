@@ -3,6 +3,7 @@
 package filetree
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"strings"
@@ -30,7 +31,7 @@ type Options struct {
 	Growing bool
 	// SortFirst reads and sorts a bucket's entire listing before using it, for servers that return unsorted listings.
 	SortFirst bool
-	// Connections is the user's connection limit for a listing, or 0.
+	// Connections is the user's connection limit, or 0.
 	Connections int
 }
 
@@ -70,6 +71,7 @@ type Tree struct {
 // New returns the tree at a location. It sends no requests. It fails if the location does not support listing or the
 // access rules deny it.
 func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree, error) {
+	root.Connections = cmp.Or(root.Connections, opts.Connections)
 	b, err := backends.Resolve(root)
 	if err != nil {
 		return nil, err

@@ -54,7 +54,8 @@ func (p *Pool) Concurrency() int {
 			}
 			most := cmp.Or(tree.Scheme.Connections, max(stated.Connections, usual))
 			if tree.Scheme.FewLogins {
-				most = max(most, min(max(p.Connections, tree.Root.HostLimits.Connections), usual), stated.Connections)
+				asked := max(tree.Root.LoginConnections(), tree.Root.HostLimits.Connections)
+				most = max(min(asked, usual), stated.Connections)
 			}
 			limit = min(limit, most) // the host limiter enforces lower limits
 		}

@@ -129,6 +129,7 @@ func TestConnectionsRaiseOnlyTheDefaultOfFTP(t *testing.T) {
 	} {
 		tree := &filetree.Tree{Scheme: place.SchemeOf(c.url)}
 		tree.Root.Place = place.Of(c.url)
+		tree.Root.Connections = c.connections
 		pool := &Pool{Trees: []*filetree.Tree{tree}, Connections: c.connections}
 		if got := pool.Concurrency(); got != c.want {
 			t.Errorf("%s with %d connections: %d files at a time, want %d", c.url, c.connections, got, c.want)
