@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"godwit/internal/hostgate"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
@@ -130,20 +128,16 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 // return any error for a wrong one.
 func isAnyMarker(ctx context.Context, views []File, server backend.Location) bool {
 	var found atomic.Bool
-	var group errgroup.Group
-	group.SetLimit(cmp.Or(server.Connections, maxLookups))
+	limit := cmp.Or(server.Connections, maxLookups)
 	if server.Scheme().SSH { // a failed open needs a session to itself, and a login takes longer than all paths
-		group.SetLimit(1)
+		limit = 1
 	}
-	for _, view := range views {
-		group.Go(panics.Func(ctx, func() error {
-			if is, _ := isMarker(ctx, view); is {
-				found.Store(true)
-			}
-			return nil
-		}))
-	}
-	return group.Wait() != nil || found.Load() // a panic has ruled out nothing
+	panics.ForEach(ctx, limit, views, func(_ int, view File) {
+		if is, _ := isMarker(ctx, view); is {
+			found.Store(true)
+		}
+	})
+	return found.Load()
 }
 
 // Warn adds the location of any marker file that could not be removed to e, which is a move's warning or error. Both p

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
-
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
@@ -88,45 +86,40 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) []
 		levels[depth] = append(levels[depth], folder)
 	}
 	for _, depth := range slices.Backward(slices.Sorted(maps.Keys(levels))) {
-		folder, err := f.removeLevel(ctx, levels[depth], markers)
-		if backend.IsBusy(err) {
-			return []plan.FolderError{{Folder: folder, Err: backend.AsError(err)}}
-		}
-		if err != nil {
-			break
+		switch stop := f.removeLevel(ctx, levels[depth], markers); {
+		case stop == nil:
+		case errcode.Has(stop.Err, errcode.ListHidden):
+			return nil
+		default:
+			return []plan.FolderError{*stop}
 		}
 	}
 	return nil
 }
 
 // removeLevel removes those of the source folders that are empty. On a server it removes several at a time, so none may
-// contain another. It returns an error, and its folder, only if no further folder should be tried.
-func (f *Folders) removeLevel(ctx context.Context, folders []string, markers map[string]*content.Version) (string, error) {
-	var stopped atomic.Pointer[string]
-	var group errgroup.Group
-	group.SetLimit(1)
+// contain another. It returns an error only if no further folder should be tried.
+func (f *Folders) removeLevel(ctx context.Context, folders []string, markers map[string]*content.Version) *plan.FolderError {
+	var stop atomic.Pointer[plan.FolderError]
+	limit := 1
 	if f.source.Scheme.HasHost() {
-		group.SetLimit(f.concurrency)
+		limit = f.concurrency
 	}
-	for _, folder := range folders {
-		group.Go(panics.Func(ctx, func() error {
-			if stopped.Load() != nil || cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
-				return nil
-			}
-			err := f.removeEmpty(ctx, f.source, folder, f.Waiting)
-			if marker := markers[folder]; marker != nil && err == nil {
-				err = f.removeMarker(ctx, folder, marker)
-			}
-			// If the server omits hidden files from this folder's listing, it does so in every folder.
-			hides := errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder)
-			if (hides || backend.IsBusy(err)) && stopped.CompareAndSwap(nil, &folder) {
-				return err
-			}
-			return nil
-		}))
-	}
-	err := group.Wait()
-	return *cmp.Or(stopped.Load(), new("")), err
+	panics.ForEach(ctx, limit, folders, func(_ int, folder string) {
+		if stop.Load() != nil || cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
+			return
+		}
+		err := f.removeEmpty(ctx, f.source, folder, f.Waiting)
+		if marker := markers[folder]; marker != nil && err == nil {
+			err = f.removeMarker(ctx, folder, marker)
+		}
+		// If the server omits hidden files from this folder's listing, it does so in every folder.
+		hides := errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder)
+		if hides || backend.IsBusy(err) {
+			stop.CompareAndSwap(nil, &plan.FolderError{Folder: folder, Err: backend.AsError(err)})
+		}
+	})
+	return stop.Load()
 }
 
 // foldersAbove returns the folders that contain any of the paths, except for the root.
