@@ -5,12 +5,16 @@ package systemtest
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
+
+	"golang.org/x/net/webdav"
 
 	"godwit/internal/faulttest"
 	"godwit/storage/backend/ftp/ftptest"
@@ -35,6 +39,12 @@ func TestRmWithManyArguments(t *testing.T) {
 		{name: "symlinks", before: "d/x=1 d/y=2 l->d m->nowhere", commands: "rm l/x l m", says: "removed 3 files", after: "d/y=2"},
 		{name: "two buckets and a file", before: "s3://one/x=1 s3://two/x=2 x=3 y=4", commands: "rm s3://one/x s3://two/x x", after: "y=4"},
 		{name: "object beside a prefix", before: "s3://one/d=1 s3://one/d/x=2 s3://one/e=3", commands: "rm s3://one/d s3://one/e", after: "s3://one/d/x=2"},
+		{
+			name:     "keys that are no clean paths",
+			before:   "s3://one/a//x=1 s3://one/a/./y=2 s3://one/a/x=3 s3://one/a/y=4 s3://one/b=5",
+			commands: "rm s3://one/b s3://one/a//x s3://one/a/./y",
+			after:    "s3://one/a/x=3 s3://one/a/y=4",
+		},
 		{name: "dry run", before: "a=1 b=2", commands: "rm --dry-run a b", says: "would remove 2 files"},
 		{name: "no consent", before: "a=1 b=2", commands: "rm -r a b", code: 2, says: "use --yes"},
 		{name: "filter", before: "a=1 b=2", commands: "rm --min-age 1d a b", code: 2, says: "filters cannot be used"},
@@ -107,6 +117,74 @@ func TestRmListsTheFolderOfManyArgumentsOnce(t *testing.T) {
 	}
 	if left := filesIn(t, root); len(left) != 2 {
 		t.Errorf("the server has %v, want the locked and the other file", left)
+	}
+}
+
+// A shared server often gives a login access to some folders, but not to the one above them.
+func TestRmOnWebDAVListsOnlyTheFoldersOfItsArguments(t *testing.T) {
+	w := newCopyWorld(t)
+	root := t.TempDir()
+	writeFiles(t, root, map[string]string{"a/1": "1", "a/2": "2", "b/3": "3", "b/other": "4"})
+	dav := &webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/" {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		dav.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	url := "webdav://" + server.Listener.Addr().String()
+	w.godwit(t, 0, "rm", url+"/a/1", url+"/a/2", url+"/b/3")
+	if left := filesIn(t, root); len(left) != 1 {
+		t.Errorf("the server has %v, want only the other file", left)
+	}
+}
+
+// After the first removal, which tests the login, each is answered only once the last one has arrived.
+func TestRmUsesMoreFTPConnectionsOnRequest(t *testing.T) {
+	const connections = 12
+	w := newCopyWorld(t)
+	root := t.TempDir()
+	server := ftptest.New(t, root)
+	args := []string{"rm", fmt.Sprint("--connections=", connections)}
+	for i := range connections + 1 {
+		writeFiles(t, root, map[string]string{fmt.Sprint(i): "1"})
+		args = append(args, fmt.Sprint("ftp://", ftptest.User, ":", ftptest.Password, "@", server.Addr, "/", i))
+	}
+	var removals atomic.Int32
+	all := make(chan struct{})
+	server.Refuse = func(command, _ string) string {
+		if command != "DELE" {
+			return ""
+		}
+		switch removals.Add(1) {
+		case 1:
+			return ""
+		case connections + 1:
+			close(all)
+		}
+		select {
+		case <-all:
+			return ""
+		case <-time.After(20 * time.Second):
+			return "550 Too few connections"
+		}
+	}
+	w.godwit(t, 0, args...)
+}
+
+func TestCpOfManyFoldersAfterAFailure(t *testing.T) {
+	w := newCopyWorld(t)
+	root := t.TempDir()
+	t.Chdir(root)
+	writeFiles(t, root, map[string]string{"a/1": "a", "b/s/2": "b", "b/s/3": "b", "o/s/2": "other"})
+	w.godwit(t, 7, "cp", "-r", "a/", "b/", "o/")
+	if err := os.RemoveAll("o/s"); err != nil {
+		t.Fatal(err)
+	}
+	if out := w.godwit(t, 0, "cp", "-r", "a/", "b/", "o/"); strings.Contains(out, "warning") {
+		t.Errorf("want no warning, because the destination is not empty:\n%s", out)
 	}
 }
 

@@ -55,8 +55,8 @@ func (c *copyCommand) startFolder(ctx context.Context, s *session.Session, want 
 	return submit.StartSyncOnce(ctx, &c.Runner, s, want)
 }
 
-// hasOwnLimits reports whether a sync has limits that it would not share with the syncs beside it. The number of
-// connections to a file server is one.
+// hasOwnLimits reports whether a sync has limits that it would not share with the syncs beside it. Each sync limits its
+// own connections to a server.
 func hasOwnLimits(m *pb.Sync) bool {
 	t := m.GetTemplate()
 	usesServer := place.SchemeOf(t.GetSource().GetUrl()).HasHost() || place.SchemeOf(t.GetDestination().GetUrl()).HasHost()

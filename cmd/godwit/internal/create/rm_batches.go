@@ -36,7 +36,7 @@ func (r *removal) nextBatch(targets []*removalTarget) (folder *pb.Endpoint, path
 			outer, ok = place.ParentURL(outer)
 		}
 		size += len(at.URL())
-		if !ok || size > removalBytes {
+		if !ok || size > removalBytes || leavesWebFolder(at, common) {
 			break
 		}
 		common = outer
@@ -48,6 +48,14 @@ func (r *removal) nextBatch(targets []*removalTarget) (folder *pb.Endpoint, path
 		paths[i] = strings.TrimPrefix(paths[i], place.Of(common).Path())
 	}
 	return folder, paths
+}
+
+// leavesWebFolder reports whether a file on WebDAV is not directly in the folder of its batch. The batch would have to
+// list the folders above its files, which may require another login.
+func leavesWebFolder(at place.Place, folder string) bool {
+	parent, _ := place.ParentURL(at.URL())
+	isWebDAV := at.Scheme().ServesFiles() && at.Scheme().OverHTTP()
+	return isWebDAV && folder != "" && parent != folder
 }
 
 // file returns the target's location, and reports whether the target may be part of a batch.
