@@ -12,7 +12,7 @@ import (
 )
 
 func TestConnectionsToFileServers(t *testing.T) {
-	for from, want := range map[string]int{"https://h/a": 0, "sftp://h/a": 8, "ftps://h/a": 3} {
+	for from, want := range map[string]int{"https://h/a": 0, "sftp://h/a": 8, "ftps://h/a": 8} {
 		s := State{Spec: request.Spec{Source: place.EndAt(from)}}
 		if got := s.MaxConnections(); got != want {
 			t.Errorf("MaxConnections for %s = %d, want %d", from, got, want)

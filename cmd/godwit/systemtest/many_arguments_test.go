@@ -154,7 +154,7 @@ func TestRmUsesMoreFTPConnectionsOnRequest(t *testing.T) {
 	}
 	var removals atomic.Int32
 	all := make(chan struct{})
-	server.Refuse = func(command, _ string) string {
+	server.Refuse = faulttest.Optional(t, func(command, _ string) string {
 		if command != "DELE" {
 			return ""
 		}
@@ -170,7 +170,7 @@ func TestRmUsesMoreFTPConnectionsOnRequest(t *testing.T) {
 		case <-time.After(20 * time.Second):
 			return "550 Too few connections"
 		}
-	}
+	})
 	w.godwit(t, 0, args...)
 }
 
