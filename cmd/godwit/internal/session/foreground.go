@@ -132,7 +132,7 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 			break
 		}
 		g.Go(func() error {
-			if s.runsElsewhere(ctx, id) {
+			if t, _ := s.Get(ctx, id); s.RunsElsewhere(t) {
 				return nil
 			}
 			// Ignore errors: the transfer may have finished, or may not be interruptible.
@@ -146,16 +146,12 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 // commandEnded is the reason for canceling a transfer that cannot continue without its command.
 const commandEnded = "its command ended"
 
-// runsElsewhere reports whether this command only follows a transfer that another one is running.
-func (s *Session) runsElsewhere(ctx context.Context, id string) bool {
-	if !s.Hosting() {
+// RunsElsewhere reports whether this command only follows a transfer that another one is running.
+func (s *Session) RunsElsewhere(t *pb.Transfer) bool {
+	if !s.Hosting() || t.GetOwner().GetNode() == "" {
 		return false
 	}
-	at, err := s.node.current(ctx)
-	if err != nil {
-		return false
-	}
-	t, err := s.Get(ctx, id)
+	at, err := s.node.current(context.Background())
 	return err == nil && t.GetOwner().GetNode() != at.Name()
 }
 

@@ -256,6 +256,8 @@ func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, l
 	switch {
 	case kept[t.GetId()]:
 		fmt.Fprintf(r.App.Stderr, "The transfer continues in the background. To stop it: %s\n", r.command("pause", t.GetId()))
+	case len(list) == 0 && t.GetStatus() == pb.Transfer_RUNNING && s.RunsElsewhere(t):
+		fmt.Fprintln(r.App.Stderr, "The transfer continues in another command.")
 	case s.Embedded() && unsafeToInterrupt(t):
 		fmt.Fprintln(r.App.Stderr, "The request was interrupted and will not be retried. Check whether the server processed it.")
 	case !s.Embedded() && t != nil && t.GetStatus() == pb.Transfer_STATUS_UNSPECIFIED: // t is still the request
