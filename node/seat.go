@@ -79,6 +79,8 @@ type holder struct {
 	Incarnation string
 	// Worker is [EmbedConfig.Worker].
 	Worker string
+	// Mounts identifies its mount namespace, or is "".
+	Mounts string
 }
 
 // takeSeat takes the first free seat. A library takes the first one or none, and fails with [ErrInUse] if any other
@@ -100,7 +102,7 @@ func takeSeat(dataDir string, cfg *EmbedConfig) (s *seat, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.holder = holder{PID: os.Getpid(), Incarnation: ulid.Make().String(), Worker: cfg.Worker}
+	s.holder = holder{PID: os.Getpid(), Incarnation: ulid.Make().String(), Worker: cfg.Worker, Mounts: namespaceID("mnt")}
 	s.holder.Machine, _ = os.Hostname()
 	if s.holder.Socket, err = socketPath(s.folder); err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -134,12 +136,6 @@ func (h holder) dial(ctx context.Context, suffix string) (net.Conn, error) {
 		return nil, fmt.Errorf("%s belongs to another user", h.Socket)
 	}
 	return new(net.Dialer).DialContext(ctx, "unix", h.Socket+suffix)
-}
-
-// whyWaiting explains that the holder does not answer a request for one of its jobs.
-func (h holder) whyWaiting() string {
-	return fmt.Sprintf("waiting for unresponsive process %d on %s, which is running this job; if it was "+
-		"suspended with Ctrl-Z, resume it with 'kill -CONT %[1]d'", h.PID, h.Machine)
 }
 
 // DialWorker connects to the API of the background worker with the given key. It fails if that has no node yet.

@@ -79,12 +79,14 @@ func (cfg *EmbedConfig) Settings() Settings {
 		s.AWSError = err.Error()
 	}
 	groups, _ := os.Getgroups()
-	s.Process = []any{os.Geteuid(), os.Getegid(), groups, niceness()}
-	for _, kind := range []string{"mnt", "net", "user"} {
-		id, _ := os.Readlink("/proc/self/ns/" + kind) // only Linux has namespaces
-		s.Process = append(s.Process, id)
-	}
+	s.Process = []any{os.Geteuid(), os.Getegid(), groups, niceness(), namespaceID("mnt"), namespaceID("net"), namespaceID("user")}
 	return s
+}
+
+// namespaceID identifies a namespace of this process. It returns "" on a system other than Linux.
+func namespaceID(kind string) string {
+	id, _ := os.Readlink("/proc/self/ns/" + kind)
+	return id
 }
 
 // Absolute makes a path absolute, so that another process can use it. It returns "" for "".

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/retry"
 	"godwit/node/internal/peers"
 	"godwit/storage/state/recordlog"
 )
@@ -16,6 +17,9 @@ import (
 // silentFor is how long requests to a process fail at once after it has not answered in time. Otherwise a list would
 // wait for each job of a suspended command.
 const silentFor = 3 * time.Second
+
+// mountsPoll is how often a request looks whether a process with other mounts has finished a job.
+const mountsPoll = 200 * time.Millisecond
 
 // siblings connects an embedded node with the other processes on its data folder. It implements [actors.Siblings].
 type siblings struct {
@@ -47,7 +51,7 @@ func (n *Node) joinSiblings(log *recordlog.Log) (*siblings, error) {
 	s := &siblings{sharedLocks: locks, Log: log, seat: own, waiting: n.role.embed.Waiting}
 	s.client = peers.NewClient(own.name, nil, func(ctx context.Context, addr string) (net.Conn, error) {
 		name, _, _ := net.SplitHostPort(addr)
-		return readHolder(seatFolder(own.dataDir, name)).dial(ctx, siblingSuffix)
+		return s.holderOf(name).dial(ctx, siblingSuffix)
 	})
 	serve := func(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 		if err := n.readiness.started(); err != nil {
@@ -91,10 +95,38 @@ func (s *siblings) Call(ctx context.Context, to actors.Member, kind string, body
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		s.silent.Store(to.Incarnation, time.Now())
 	}
-	if time.Since(began) > silentFor/2 && s.waiting != nil { // reads give up sooner, and use the record
-		s.told.Do(func() { s.waiting(readHolder(seatFolder(s.seat.dataDir, to.Name)).whyWaiting()) })
+	if time.Since(began) > silentFor/2 { // reads give up sooner, and use the record
+		s.tell(to.Name, "waiting for unresponsive process %d on %s, which is running this job; if it was "+
+			"suspended with Ctrl-Z, resume it with 'kill -CONT %[1]d'")
 	}
 	return nil, fmt.Errorf("%w: %w", actors.ErrNotCarriedOut, err)
+}
+
+// HasOtherMounts implements [actors.Siblings].
+func (s *siblings) HasOtherMounts(name string) bool {
+	if name == s.seat.name || !IsEmbedded(name) {
+		return false
+	}
+	theirs := s.holderOf(name).Mounts
+	return theirs != "" && theirs != s.seat.holder.Mounts
+}
+
+// WaitFor implements [actors.Siblings].
+func (s *siblings) WaitFor(ctx context.Context, name string) error {
+	s.tell(name, "waiting for process %d on %s, which uses the same path in another container or sandbox")
+	return retry.Sleep(ctx, mountsPoll)
+}
+
+func (s *siblings) holderOf(name string) holder { return readHolder(seatFolder(s.seat.dataDir, name)) }
+
+// tell shows the user why a request waits. The format gets the process ID and machine of the named node.
+func (s *siblings) tell(name, format string) {
+	if s.waiting != nil {
+		s.told.Do(func() {
+			h := s.holderOf(name)
+			s.waiting(fmt.Sprintf(format, h.PID, h.Machine))
+		})
+	}
 }
 
 // leave stops serving the siblings. s may be nil.

@@ -31,6 +31,9 @@ func NotOwner(id string) *errcode.Error {
 // ErrNotHere indicates that the request was not executed, because the transfer is on another node or is migrating.
 var ErrNotHere = errors.New("not available on this node")
 
+// ErrOtherMounts indicates that the request was not executed, because a process with other mounts is running the job.
+var ErrOtherMounts = errors.New("running in another mount namespace")
+
 // ErrOutcomeUnknown indicates that the request may or may not have been executed.
 var ErrOutcomeUnknown = errors.New("outcome unknown")
 

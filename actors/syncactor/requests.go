@@ -3,6 +3,7 @@ package syncactor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -156,9 +157,13 @@ func (s *Requests) send(ctx context.Context, request message.EntityRequest, call
 	call.CallerUser = caller.User(ctx)
 	if s.OnDemand && !call.GetFollowed() && !call.GetKeepOrder() { // those are not requests of a user
 		s.interruptIfLapsed(ctx, &request)
+		request.NeedsOwnMounts = call.GetRun() || request.Op == message.OpRun
 	}
 	res := &recordpb.Sync{}
 	err := entity.AskWith(ctx, s.Router, request, call, res)
+	for errors.Is(err, record.ErrOtherMounts) && ctx.Err() == nil {
+		err = entity.AskWith(ctx, s.Router, request, call, res)
+	}
 	if err != nil || res.GetId() == "" {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ type Attachment interface {
 	Close(context.Context) error
 }
 
-// Attach attaches to a data folder as a CLI command would, and detaches when the test ends.
+// Attach starts a node on a data folder as a command would, and stops it when the test ends.
 func Attach[A Attachment, Config any](t *testing.T, attach func(context.Context, Config) (A, error), cfg Config) A {
 	t.Helper()
 	a, err := attach(t.Context(), cfg)

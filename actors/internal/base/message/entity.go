@@ -19,6 +19,8 @@ type EntityRequest struct {
 	// Listed marks an OpGet that is part of a list request. The shard caches the response while the entity stays idle,
 	// so that repeated listings do not have to read the record.
 	Listed bool
+	// NeedsOwnMounts keeps the request from a sibling with other mounts. It then fails with [record.ErrOtherMounts].
+	NeedsOwnMounts bool
 	// List is a sync's long list, which Body omits so that an owner on this node needs no copy of it. FullBody is set
 	// along with it, and returns the body that includes the list, for an owner on another node.
 	List     plan.List

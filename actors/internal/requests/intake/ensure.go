@@ -124,13 +124,40 @@ func (e *Ensurer) Ensure(ctx context.Context, spec *request.Spec, ifExists curre
 		}
 	}
 	for err == nil {
+		if c.isOfOtherMounts(c.last) {
+			err = c.awaitOtherMounts(ctx, c.last)
+			continue
+		}
 		var done Ensured
-		if done, err = c.step(ctx, current.Decide(c.request, c.facts)); done.View != nil {
+		done, err = c.step(ctx, current.Decide(c.request, c.facts))
+		if done.Action != current.Keep && c.isOfOtherMounts(done.View) { // the other request was faster
+			err = c.awaitOtherMounts(ctx, done.View)
+		} else if done.View != nil {
 			done.Canceled = c.canceled
 			return done, err
 		}
 	}
 	return Ensured{}, backend.AsError(err)
+}
+
+// isOfOtherMounts reports whether a process with other mounts is running a transfer, or has finished it since it was
+// loaded. Its paths may name other files, so only a look at the files after its end can decide the request.
+func (c *ensuring) isOfOtherMounts(view *record.View) bool {
+	if view == nil || c.in.Siblings == nil {
+		return false
+	}
+	s := &view.State
+	wasFinished := c.last != nil && c.last.State.Spec.ID == s.Spec.ID && c.last.State.Phase.Terminal()
+	rests := wasFinished || s.IsStopped() || s.Phase == transfer.PhaseIdle
+	return !rests && c.in.Siblings.HasOtherMounts(view.Node)
+}
+
+func (c *ensuring) awaitOtherMounts(ctx context.Context, view *record.View) error {
+	if err := c.in.Siblings.WaitFor(ctx, view.Node); err != nil {
+		return err
+	}
+	c.races = 0 // any number of jobs may be waiting
+	return c.reload(ctx)
 }
 
 func (e *Ensurer) describe(spec *request.Spec, ifExists current.IfExists) current.Request {

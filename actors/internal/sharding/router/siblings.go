@@ -24,6 +24,11 @@ type Siblings interface {
 	// Runs reports whether the process of a node incarnation still exists, even if it is suspended. known is false for
 	// a service and for a process of release 0.10.0, which accept no requests from siblings.
 	Runs(node, incarnation string) (runs, known bool)
+	// HasOtherMounts reports whether the last process of a node had another mount namespace. A path may then name
+	// another file there, as with the private /tmp of a batch job, so its job cannot serve a request of this process.
+	HasOtherMounts(node string) bool
+	// WaitFor tells the user that a request waits for the job of such a process, and sleeps until it is time to look again.
+	WaitFor(ctx context.Context, node string) error
 	// Changes returns the keys of the records that other processes have written or deleted since the last call.
 	Changes() []string
 	// Lock waits for a lock that excludes the other processes. It fails if ctx is done, or after a few seconds, because
@@ -47,11 +52,18 @@ func (rt *Router) requestAmongSiblings(ctx context.Context, self placement.Membe
 	}
 	owner, body := rt.readOwner(ctx, msg)
 	runs, known := rt.cfg.Siblings.Runs(owner.GetNode(), owner.GetIncarnation())
+	r, _ := msg.(*message.EntityRequest)
+	needsOwnMounts := r != nil && r.NeedsOwnMounts
 	switch {
 	case owner == nil, owner.GetNode() == rt.cfg.Node, known && !runs, rt.releaseLapsed(ctx, msg):
 		return ownerChanged(msg)
 	case !known && owner.GetNode() != record.LocalNode: // a service
 		return res
+	case needsOwnMounts && rt.cfg.Siblings.HasOtherMounts(owner.GetNode()):
+		_ = rt.cfg.Siblings.WaitFor(ctx, owner.GetNode()) // the caller checks its context
+		e := record.NotOwner(msg.TransferID())
+		e.Err = record.ErrOtherMounts
+		return &message.Result{Err: e}
 	case known:
 		res = rt.remote(ctx, placement.Member{Name: owner.GetNode(), Incarnation: owner.GetIncarnation()}, msg)
 	default:
@@ -60,7 +72,6 @@ func (rt *Router) requestAmongSiblings(ctx context.Context, self placement.Membe
 	if res.Err == nil {
 		return res
 	}
-	r, _ := msg.(*message.EntityRequest)
 	if unanswered := res.Err.Code == errcode.ShuttingDown || !known; unanswered && r != nil && r.Op == message.OpGet {
 		return showRecord(r.At.Kind, body, res)
 	}
