@@ -131,7 +131,7 @@ func (n *Node) openOwnBackends(settings *Settings) (*backend.Resolver, error) {
 	files := n.fileStore
 	groups, _ := os.Getgroups()
 	if group := n.role.embed.Group; group != 0 && (os.Geteuid() == 0 || slices.Contains(groups, group)) {
-		files = files.ForCommand(settings.Umask, group)
+		files = files.WithGroup(group)
 	}
 	return n.newResolver(n.access, routes, settings.SSH, settings.Hub, objects, own, files), nil
 }

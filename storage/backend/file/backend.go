@@ -43,10 +43,9 @@ type Backend struct {
 	folders         *folders
 	// top, if set, is the folder below which symlinks are not followed.
 	top string
-	// umask is the mask for new files and folders. ownUmask is the umask of the process, which the
-	// operating system applies automatically.
-	umask, ownUmask fs.FileMode
-	// group is the group of new files and folders, or OwnGroup.
+	// umask is that of the process.
+	umask fs.FileMode
+	// group is the group of new files and folders, or ownGroup.
 	group int
 	// noXattr makes the store behave as on a file system without extended
 	// attributes; for tests.
@@ -82,7 +81,6 @@ func New(cfg Config) (*Backend, error) {
 			anchors = append(anchors, resolved)
 		}
 	}
-	mask := Umask()
 	return &Backend{
 		roots:     cfg.Roots,
 		mounts:    cfg.Mounts,
@@ -91,9 +89,8 @@ func New(cfg Config) (*Backend, error) {
 		buffers:   cfg.Buffers,
 		syncs:     newDirSync(),
 		folders:   newFolders(),
-		umask:     mask,
-		ownUmask:  mask,
-		group:     OwnGroup,
+		umask:     Umask(),
+		group:     ownGroup,
 		bootTag:   currentBootTag,
 		isRemote:  isRemote,
 	}, nil

@@ -44,7 +44,7 @@ func TestRefusedMetadataFailsOnlyIfAskedFor(t *testing.T) {
 			if err := unix.Setfsuid(nobody); err != nil {
 				t.Fatal(err)
 			}
-			objects := openObjects(t).ForCommand(0, nobody)
+			objects := openObjects(t).WithGroup(nobody)
 			name := filepath.Join(share, way, "file")
 			opts := withMode(0o444)
 			if err := write(t, objects, name, "text", opts); err != nil {

@@ -17,24 +17,22 @@ const (
 // ownerReadWrite is the mode a file needs for its extended attributes to be set and removed.
 const ownerReadWrite fs.FileMode = 0o600
 
-// OwnGroup can be passed to [Backend.ForCommand] to let the operating system choose the group of new files.
-const OwnGroup = -1
+// ownGroup lets the operating system choose the group of new files.
+const ownGroup = -1
 
-// ForCommand returns a copy of o that creates files and folders with another process's umask and group.
-func (o *Backend) ForCommand(umask fs.FileMode, group int) *Backend {
+// WithGroup returns a copy of o that gives new files and folders to a group.
+func (o *Backend) WithGroup(group int) *Backend {
 	other := *o
-	other.umask = umask
-	other.group = group
-	if group == os.Getegid() {
-		other.group = OwnGroup
+	if group != os.Getegid() {
+		other.group = group
 	}
 	return &other
 }
 
-// giveGroup changes the group of a new file or folder to the one set by [Backend.ForCommand], unless the parent folder
+// giveGroup changes the group of a new file or folder to the one set by [Backend.WithGroup], unless the parent folder
 // is setgid.
 func (o *Backend) giveGroup(top *os.Root, path string) {
-	if o.group == OwnGroup {
+	if o.group == ownGroup {
 		return
 	}
 	if parent, err := top.Stat(filepath.Dir(path)); err == nil && parent.Mode()&fs.ModeSetgid == 0 {
@@ -48,17 +46,6 @@ func (o *Backend) allowed(defaultACL func() []byte) fs.FileMode {
 		return mode
 	}
 	return fs.ModePerm &^ o.umask
-}
-
-// creationMode returns the mode with which to create a file or folder on behalf of a command whose umask may differ
-// from this process's. If this process's umask would clear bits that the command's umask allows, complete is false, and
-// the caller must chmod the entry after creating it.
-func (o *Backend) creationMode(defaultACL func() []byte, mode fs.FileMode) (_ fs.FileMode, complete bool) {
-	if o.umask == o.ownUmask {
-		return mode, true
-	}
-	mode &= o.allowed(defaultACL)
-	return mode, mode&o.ownUmask == 0
 }
 
 // parseACL returns the permission bits for an ACL in Linux's extended attribute format.

@@ -13,7 +13,6 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/storage/backend"
-	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
 	"godwit/transfer/content"
 )
@@ -48,7 +47,7 @@ func statOf(t *testing.T, path string) (stat syscall.Stat_t) {
 const projectACL = "\x02\x00\x00\x00" + "\x01\x00\x07\x00\xff\xff\xff\xff" + "\x04\x00\x05\x00\xff\xff\xff\xff" +
 	"\x08\x00\x07\x00\x07\x00\x00\x00" + "\x10\x00\x07\x00\xff\xff\xff\xff" + "\x20\x00\x00\x00\xff\xff\xff\xff"
 
-// A default ACL takes the place of the umask, whether or not the command has the umask of the process.
+// A default ACL takes the place of the umask.
 func TestDefaultACLOrUmask(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0o022))
 	for _, c := range []struct {
@@ -75,7 +74,8 @@ func TestDefaultACLOrUmask(t *testing.T) {
 					}
 				}
 				name := filepath.Join(top, "new", "file")
-				if err := write(t, openObjects(t).ForCommand(c.umask, file.OwnGroup), name, "text", withMode(uint32(c.source))); err != nil {
+				defer syscall.Umask(syscall.Umask(int(c.umask)))
+				if err := write(t, openObjects(t), name, "text", withMode(uint32(c.source))); err != nil {
 					t.Fatal(err)
 				}
 				result := modeOf(t, name)
@@ -115,7 +115,7 @@ func TestFilesGetTheGroupOfTheirCommand(t *testing.T) {
 				t.Skipf("the test cannot use other groups: %v", err)
 			}
 			name := filepath.Join(top, "new", "file")
-			if err := write(t, openObjects(t).ForCommand(0o022, ofCommand), name, "text", withMode(0o644)); err != nil {
+			if err := write(t, openObjects(t).WithGroup(ofCommand), name, "text", withMode(0o644)); err != nil {
 				t.Fatal(err)
 			}
 			result := statOf(t, name).Gid

@@ -170,18 +170,10 @@ func (o *Backend) makeSubfolder(p *objectFolder, mode fs.FileMode) error {
 
 // makeFolder creates a folder with a mode, limited by the umask or the default ACL.
 func (o *Backend) makeFolder(top *os.Root, path string, mode fs.FileMode) error {
-	defaultACL := func() []byte { return readDefaultACL(filepath.Join(top.Name(), filepath.Dir(path))) }
-	mode, complete := o.creationMode(defaultACL, mode)
 	if err := top.Mkdir(path, mode); err != nil {
 		return err
 	}
 	o.giveGroup(top, path)
-	if complete {
-		return nil
-	}
-	if info, err := top.Stat(path); err == nil { // preserve an inherited setgid bit
-		_ = top.Chmod(path, info.Mode()|mode) // some file systems have no modes
-	}
 	return nil
 }
 

@@ -160,13 +160,12 @@ func (f *wholeFile) removeOwnPartial() {
 
 func (f *wholeFile) write(content []byte, mode fs.FileMode) (err error) {
 	const create = os.O_RDWR | os.O_CREATE | os.O_EXCL
-	first, complete := f.o.creationMode(f.defaultACL, mode)
-	f.file, err = f.openFile(f.up.ID, create, first|ownerReadWrite)
+	f.file, err = f.openFile(f.up.ID, create, mode|ownerReadWrite)
 	if errors.Is(err, fs.ErrExist) { // left over from a crashed attempt
 		if err := f.remove(f.up.ID); err != nil {
 			return err
 		}
-		f.file, err = f.openFile(f.up.ID, create, first|ownerReadWrite)
+		f.file, err = f.openFile(f.up.ID, create, mode|ownerReadWrite)
 	}
 	if err != nil {
 		return err
@@ -177,7 +176,7 @@ func (f *wholeFile) write(content []byte, mode fs.FileMode) (err error) {
 		return err
 	}
 	f.setMetadata()
-	if complete && first&ownerReadWrite == ownerReadWrite && !f.exact() {
+	if mode&ownerReadWrite == ownerReadWrite && !f.exact() {
 		return nil
 	}
 	return f.chmod(f.limit(mode))

@@ -68,8 +68,7 @@ const (
 	OpApprove = "approve"
 	// OpAcknowledge records that a user has seen why a sync needs attention.
 	OpAcknowledge = "acknowledge"
-	// OpInterrupt stops a sync run because the CLI command that started it has exited. It is sent only by nodes
-	// embedded in a CLI process.
+	// OpInterrupt stops a sync run, so that another command on the data folder can continue it.
 	OpInterrupt = "interrupt"
 	// OpExplain is like OpGet for a batch, but includes the limits that are slowing down its small files.
 	OpExplain = "explain"
