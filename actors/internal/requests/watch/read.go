@@ -223,16 +223,18 @@ func hasWindow(s *transfer.State) bool { return s.Window() > 0 || s.Gen.Discarde
 func (r *stream) claim() error {
 	r.position.Store(r.Offset)
 	r.claimed = r.hub.cfg.Readers.Claim(r.id, &r.position)
-	if !r.claimed {
-		return &errcode.Error{Code: errcode.State, Op: "read transfer", Subject: r.id, Message: "download to standard output already has a reader"}
-	}
 	// Read the state only after registering as the reader. Until then, the transfer's actor could discard data on
 	// behalf of an earlier reader.
 	view, err := r.hub.get(r.ctx, r.id, false)
-	if err == nil && r.Offset < view.State.Gen.Discarded {
+	switch {
+	case err != nil:
+		return err
+	case !r.claimed, r.hub.runsInSibling(view): // a sibling discards data regardless of the readers in this process
+		return &errcode.Error{Code: errcode.State, Op: "read transfer", Subject: r.id, Message: "download to standard output already has a reader"}
+	case r.Offset < view.State.Gen.Discarded:
 		return &errcode.Error{Code: errcode.Offset, Op: "read transfer", Subject: r.id, Message: "requested bytes were already read and discarded"}
 	}
-	return err
+	return nil
 }
 
 // next waits for the transfer's next state. While the transfer is paused, it waits at most PausedTimeout.

@@ -10,6 +10,12 @@ import (
 // siblingInterval is how often a watch looks for the changes that other processes on the data folder have made.
 const siblingInterval = 250 * time.Millisecond
 
+// runsInSibling reports whether another process on the data folder is running a transfer.
+func (h *Hub) runsInSibling(view *record.View) bool {
+	ofSibling := h.cfg.Refresh != nil && view.Node != h.cfg.Node
+	return ofSibling && !view.State.Phase.Terminal() && !view.State.IsStopped()
+}
+
 // noteSibling remembers whether a transfer may change without this node noticing.
 func (w *Watch) noteSibling(view *record.View) {
 	s := &view.State
