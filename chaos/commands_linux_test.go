@@ -4,6 +4,9 @@ package chaos
 
 import (
 	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"syscall"
 	"testing"
 
@@ -32,12 +35,21 @@ func TestJobsWithPrivateFoldersEachGetTheirFile(t *testing.T) {
 	for name, commands := range map[string][2]string{
 		"same URL":  {"get $URL/f scratch/", "get $URL/f scratch/"},
 		"other URL": {"get $URL/f scratch/", "get $URL/other/f scratch/"},
-		"sync":      {"sync $URL/ scratch/ --files-from list", "sync $URL/ scratch/ --files-from list"},
+		"sync":      {"sync $INDEX/ scratch/", "sync $INDEX/ scratch/"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLaptop(t)
 			l.needNamespaces()
-			l.run("mkdir scratch first second; echo f >list")
+			l.run("mkdir scratch first second")
+			pages := http.NewServeMux()
+			pages.Handle("/f", l.heldOrigin)
+			pages.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
+				io.WriteString(w, `<html><title>Index of /</title><h1>Index of /</h1><a href="f">f</a></html>`)
+			})
+			index := httptest.NewServer(pages)
+			defer index.Close()
+			defer l.release()
+			l.env = append(l.env, "INDEX="+index.URL)
 			job := func(folder, command string) *nodes.Process {
 				return l.start("exec unshare --map-root-user --mount sh -ec 'mount --bind " + folder + " scratch; exec godwit " + command + "'")
 			}
@@ -53,8 +65,8 @@ func TestJobsWithPrivateFoldersEachGetTheirFile(t *testing.T) {
 }
 
 func TestSandboxesWithOneFolderFetchAndSendOnce(t *testing.T) {
-	for name, command := range map[string]string{"download": "get $URL/f", "upload": "put source $URL/f --protocol put"} {
-		t.Run(name, func(t *testing.T) {
+	for command, result := range map[string]string{"get $URL/f": "unchanged", "put source $URL/f --protocol post": "already complete"} {
+		t.Run(command[:3], func(t *testing.T) {
 			l := newLaptop(t)
 			l.needNamespaces()
 			l.write("source")
@@ -64,7 +76,7 @@ func TestSandboxesWithOneFolderFetchAndSendOnce(t *testing.T) {
 			l.awaitMessage(second, "uses the same path")
 			l.release()
 			l.awaitSuccess(first, second)
-			l.says(second.Stdout(), "already complete")
+			l.says(second.Stdout(), result)
 		})
 	}
 }
