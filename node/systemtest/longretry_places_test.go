@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // checkTransfer is like check, for one file of the given size.
@@ -53,6 +55,12 @@ func (a absence) checkTransfer(t *testing.T, size int) {
 		t.Fatalf("while the place is away: %v, %v", m, err)
 	}
 	remote.comeBack()
+	// Each attempt sends the whole file to a portal that cuts it off, so the retries slow down until the user asks.
+	if m, _ := n.Get(t.Context(), "a"); a.scheme == "put" && strings.HasSuffix(m.GetAttention().GetMessage(), errcode.WasteNote) {
+		if _, err := n.Resume(t.Context(), "a"); err != nil {
+			t.Fatal(err)
+		}
+	}
 	if a.lasts < time.Hour {
 		time.Sleep(time.Minute)
 	} else {
