@@ -151,7 +151,11 @@ func TestWastedBytesSlowRetriesDown(t *testing.T) {
 					later /= 4
 				}
 				t.Logf("%d attempts in the first hour, and %d in the next six", first, later)
-				if first > 30 || later < 1 || later > 2 { // a run of a sync tries its failed files twice
+				most := int64(2) // a run of a sync tries its failed files twice
+				if c.size > plan.LargeFile {
+					most *= 2 // the file's own transfer may retry before the sync pauses it
+				}
+				if first > 30 || later < 1 || later > most {
 					t.Error("the retries were not slowed down")
 				}
 				if status, attention := job.state(); !strings.HasSuffix(attention.GetMessage(), errcode.WasteNote) {
