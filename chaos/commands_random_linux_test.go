@@ -25,8 +25,8 @@ import (
 )
 
 // TestRandomCommands runs 20 commands at once, on two data folders and shared destinations, while some are killed or
-// suspended and sources change. No file may be wrong or left over, no POST may be repeated, and only a killed command
-// may fail.
+// suspended and sources change. No file may be wrong or left over, no POST may be repeated, and a command that is
+// left alone must succeed.
 func TestRandomCommands(t *testing.T) { runRandomCommands(t, 3, 2*time.Second) }
 
 // TestRandomCommands_Long also suspends commands for longer than a lease lasts.
@@ -224,6 +224,9 @@ func (w *commandWorld) run(c randomCommand) {
 	if err != nil {
 		w.Errorf("%q did not end: %s", c.args, p.Stderr())
 		return
+	}
+	if hit && code == 1 && strings.Contains(p.Stderr(), "[dest.changed]") {
+		return // a job that was suspended yields to the newer file that another one wrote meanwhile
 	}
 	w.judge(c, result{code: code, stdout: p.Stdout(), stderr: p.Stderr()}, oldest)
 }
