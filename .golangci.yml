@@ -77,7 +77,7 @@ linters:
         linters: [errcheck, unparam] # this package has only test helpers
       - source: '^\s*defer .*\.Close\(\)'
         linters: [errcheck] # writers also call Sync or Close explicitly, and check that error
-      - path: ^actors/(system|transferactor/small_file_content|taskactor/delivery\w*|syncactor/end_signal|internal/\w+/(ownership/(lease_guard|nodes|directory|manager|handover|view)|admission/(bandwidth\w*|memory)|owner/scope\w*|entity/(ask|list)))\.go$
+      - path: ^actors/(system|fresh_registry|transferactor/(small_file_content|claim)|taskactor/delivery\w*|syncactor/end_signal|internal/\w+/(ownership/(lease_guard|nodes|directory|manager|handover|view)|admission/(bandwidth\w*|clock|memory)|owner/scope\w*|entity/(ask|list)))\.go$
         linters: [forbidigo] # these types are not actors, and are called from any goroutine
         text: actors
       - path-except: ^actors/(record/|\w+actor/|internal/\w+/(admission|message|owner|ownership|entity)/)?[^/]+\.go$

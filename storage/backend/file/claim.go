@@ -194,7 +194,7 @@ func (c *heldClaim) start(ctx context.Context) {
 	})
 	c.stopHeartbeat = func() {
 		cancel()
-		<-done
+		<-done //nolint:errcheck // the only possible error is a panic, which is already reported
 	}
 }
 
