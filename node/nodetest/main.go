@@ -25,7 +25,7 @@ func Main(m *testing.M, attach func(dataDir string) (Attachment, error)) {
 	speedtest.Parallel(4)
 	code := speedtest.RunInMemory(m)
 	// Each actor system leaves a timer goroutine that briefly outlives it.
-	throttle := goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewDeadLetter.NewThrottle.func4.1")
+	throttle := goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewThrottle.func1.1")
 	err := goleak.Find(throttle)
 	for range 5 { // a last question of the gossip library takes its time to end
 		if err != nil {
