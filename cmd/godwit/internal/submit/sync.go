@@ -369,8 +369,8 @@ func (f syncFollower) orphaned(m *pb.Sync) bool {
 	return stopped && m.GetError() == nil && f.runsHere()
 }
 
-// runsHere reports whether the sync runs in this process.
-func (f syncFollower) runsHere() bool { return f.session.Embedded() && f.executes }
+// runsHere reports whether the sync runs in this process. A follower that does not execute may have no session.
+func (f syncFollower) runsHere() bool { return f.executes && f.session.Embedded() }
 
 // endsAtPause reports whether the command should stop waiting for a paused run.
 func (f syncFollower) endsAtPause(ctx context.Context, m *pb.Sync) bool {
