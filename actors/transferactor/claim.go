@@ -3,6 +3,7 @@ package transferactor
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -216,7 +217,10 @@ func (a *claimAttempt) adopt(ev *transfer.Claimed, nextToken string) bool {
 	if a.held == nil {
 		return false
 	}
-	_, theirs := a.held.Partial()
+	token, theirs := a.held.Partial()
+	if strings.HasPrefix(token, a.state.Nonce+".") && token != nextToken { // in use, or discarded but not yet removed
+		return false
+	}
 	isRecorded := a.resumes() && !a.namesOtherFile()
 	if isRecorded || theirs.PartSize == 0 || !theirs.HasKey(a.state.ClaimKey()) {
 		return false
