@@ -20,6 +20,8 @@ type operation struct {
 	nonIdempotent bool
 	// noTimeout disables the call timeout, for responses that can take arbitrarily long.
 	noTimeout bool
+	// firstSent is the start time of the call's first attempt. It is zero during that attempt.
+	firstSent time.Time
 }
 
 // call sends req to each server in turn, starting with the one that responded most recently. It retries for a few
@@ -34,18 +36,16 @@ func call[Answer proto.Message](ctx context.Context, c *Client, op operation, re
 	return answer.(Answer), nil
 }
 
-// firstAttemptKey is the context key for the start time of a retried call's first attempt.
-type firstAttemptKey struct{}
-
 func (c *Client) call(ctx context.Context, op operation, req proto.Message) (proto.Message, error) {
 	r := newReconnect(c)
 	began := time.Now()
-	for attempt := ctx; ; attempt = context.WithValue(ctx, firstAttemptKey{}, began) {
-		answer, waited, err := c.try(attempt, r.next(), op, req)
+	for {
+		answer, waited, err := c.try(ctx, r.next(), op, req)
 		if err == nil {
 			r.ok()
 			return answer, nil
 		}
+		op.firstSent = began
 		if waited {
 			r.reset() // the server was reachable until this failure
 		}
@@ -66,7 +66,7 @@ func (c *Client) call(ctx context.Context, op operation, req proto.Message) (pro
 // had already been blocked for at least Config.CallTimeout, as opposed to one that failed promptly.
 func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Message) (answer proto.Message, waited bool, err error) {
 	if op.noTimeout {
-		return c.tryWhileResponsive(ctx, s, req)
+		return c.tryWhileResponsive(ctx, s, op, req)
 	}
 	timeout := c.cfg.CallTimeout
 	if proto.Size(req) > largeRequest {
@@ -74,13 +74,13 @@ func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Mes
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	answer, err = s.unary(ctx, req)
+	answer, err = s.unary(ctx, req, op.firstSent)
 	return answer, false, err
 }
 
 // tryWhileResponsive is like try for a call without a timeout. It gives up once s stops responding to health checks, as
 // a frozen process does.
-func (c *Client) tryWhileResponsive(ctx context.Context, s *server, req proto.Message) (answer proto.Message, waited bool, err error) {
+func (c *Client) tryWhileResponsive(ctx context.Context, s *server, op operation, req proto.Message) (answer proto.Message, waited bool, err error) {
 	began := time.Now()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -89,7 +89,7 @@ func (c *Client) tryWhileResponsive(ctx context.Context, s *server, req proto.Me
 			cancel(errUnresponsive)
 		}
 	}()
-	answer, err = s.unary(ctx, req)
+	answer, err = s.unary(ctx, req, op.firstSent)
 	if err != nil && errors.Is(context.Cause(ctx), errUnresponsive) {
 		return nil, false, errUnresponsive
 	}

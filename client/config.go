@@ -174,21 +174,20 @@ func newHTTPClient(conf *tls.Config, dialTimeout time.Duration) *http.Client {
 	}
 }
 
-// traceparentKey is the context key used by WithTraceparent.
-type traceparentKey struct{}
-
 // WithTraceparent returns a context that associates calls with the given trace, which must be formatted as a W3C Trace
 // Context traceparent header. Programs that use OpenTelemetry can instead set an otelhttp transport on
 // [Config.HTTPClient].
 func WithTraceparent(ctx context.Context, traceparent string) context.Context {
-	return context.WithValue(ctx, traceparentKey{}, traceparent)
+	options := callOptionsOf(ctx)
+	options.traceparent = traceparent
+	return withCallOptions(ctx, options)
 }
 
 // traced adds the context's traceparent header to each request.
 type traced struct{ next connecthttp.HTTPClient }
 
 func (t traced) Do(r *http.Request) (*http.Response, error) {
-	if traceparent, _ := r.Context().Value(traceparentKey{}).(string); traceparent != "" {
+	if traceparent := callOptionsOf(r.Context()).traceparent; traceparent != "" {
 		r.Header.Set("Traceparent", traceparent)
 	}
 	return t.next.Do(r)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	pb "godwit/protos/godwit/v1"
 )
@@ -73,7 +74,7 @@ func (r *reader) Read(p []byte) (int, error) {
 // receive reads the next chunk, opening a stream if necessary.
 func (r *reader) receive() *Error {
 	if r.stream == nil {
-		s, err := r.retry.next().send(r.ctx, &pb.ReadTransferRequest{Id: r.id, Offset: r.offset})
+		s, err := r.retry.next().send(r.ctx, &pb.ReadTransferRequest{Id: r.id, Offset: r.offset}, time.Time{})
 		if err != nil {
 			return r.failure(err)
 		}

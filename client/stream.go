@@ -26,11 +26,11 @@ type stream struct {
 	resend func() (*stream, error)
 }
 
-// send calls a method that has a single request.
-func (s *server) send(ctx context.Context, req proto.Message) (*stream, error) {
+// send calls a method that has a single request. firstSent is zero unless this is a retry; see [operation].
+func (s *server) send(ctx context.Context, req proto.Message, firstSent time.Time) (*stream, error) {
 	method := methodOf(req)
 	call, info := connect.NewClientContext(ctx)
-	setHeaders(ctx, info.RequestHeader(), req)
+	setHeaders(info.RequestHeader(), req, firstSent)
 	st := &stream{server: s, info: info}
 	rpc := s.binary
 	switch {
@@ -38,7 +38,7 @@ func (s *server) send(ctx context.Context, req proto.Message) (*stream, error) {
 	case s.outdated.Load():
 		rpc = s.json
 	default:
-		st.resend = func() (*stream, error) { return s.send(ctx, req) }
+		st.resend = func() (*stream, error) { return s.send(ctx, req, firstSent) }
 	}
 	var err error
 	st.ClientStream, err = rpc.CallServerStream(call, specOf(method), req)
@@ -46,11 +46,11 @@ func (s *server) send(ctx context.Context, req proto.Message) (*stream, error) {
 }
 
 // setHeaders sets the headers that depend on the request.
-func setHeaders(ctx context.Context, header *connect.Header, req proto.Message) {
+func setHeaders(header *connect.Header, req proto.Message, firstSent time.Time) {
 	// The time since the first attempt lets the server recognize a transfer that this attempt created, and return it
 	// even if its output file has since been removed.
-	if began, repeated := ctx.Value(firstAttemptKey{}).(time.Time); repeated {
-		header.Set("Godwit-Retry-Age", strconv.FormatInt(time.Since(began).Milliseconds(), 10))
+	if !firstSent.IsZero() {
+		header.Set("Godwit-Retry-Age", strconv.FormatInt(time.Since(firstSent).Milliseconds(), 10))
 	}
 	switch req.(type) {
 	case *pb.ListNodesRequest, *pb.GetNodeRequest:
@@ -88,12 +88,12 @@ func (st *stream) answered() bool {
 }
 
 // unary calls a method that has one request and one response.
-func (s *server) unary(ctx context.Context, req proto.Message) (proto.Message, error) {
+func (s *server) unary(ctx context.Context, req proto.Message, firstSent time.Time) (proto.Message, error) {
 	output, err := protoregistry.GlobalTypes.FindMessageByName(methodOf(req).Output().FullName())
 	if err != nil {
 		return nil, err
 	}
-	st, err := s.send(ctx, req)
+	st, err := s.send(ctx, req, firstSent)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (s *server) unary(ctx context.Context, req proto.Message) (proto.Message, e
 // messages calls a server-streaming method and yields its responses. An error ends the sequence.
 func messages[Response any](ctx context.Context, s *server, req proto.Message) iter.Seq2[*Response, error] {
 	return func(yield func(*Response, error) bool) {
-		st, err := s.send(ctx, req)
+		st, err := s.send(ctx, req, time.Time{})
 		if err != nil {
 			yield(nil, err)
 			return

@@ -77,7 +77,8 @@ type watch struct {
 // stream watches the transfers on a single server. It returns more == false if the caller stopped iterating. A stream
 // that ends while transfers are still pending means that the server is shutting down, and is treated as a failure.
 func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfer, error) bool) (failure *Error, more bool) {
-	s, err := w.retry.next().send(ctx, &pb.WatchTransfersRequest{Ids: w.remaining(ids), SkipQueued: w.skipQueued, Brief: w.brief})
+	req := &pb.WatchTransfersRequest{Ids: w.remaining(ids), SkipQueued: w.skipQueued, Brief: w.brief}
+	s, err := w.retry.next().send(ctx, req, time.Time{})
 	w.skipQueued = false
 	w.pauses = map[string]*pb.Transfer{}
 	if err != nil {
