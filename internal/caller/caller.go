@@ -1,61 +1,60 @@
-// Package caller stores the caller's name, namespace and preferences in a request context.
+// Package caller stores the caller of a request in the request's context.
 package caller
 
 import (
+	"cmp"
 	"context"
 
 	"godwit/transfer/namespace"
 )
 
-type (
-	namespaceKey struct{}
-	nameKey      struct{}
-	userKey      struct{}
-	queueKey     struct{}
-)
+// Info describes the caller of a request. The zero value is an unnamed caller in the default namespace.
+type Info struct {
+	// Namespace is a valid name, or "" for the default namespace.
+	Namespace string
+	// Name identifies the caller. User is for display only.
+	Name, User string
+	// WantsQueueing makes the request queue a new transfer, instead of rejecting it, if its bucket is unavailable.
+	WantsQueueing bool
+}
 
-// WithNamespace returns a context that carries the namespace ns, which must be a valid name.
+type infoKey struct{}
+
+// With returns a context that carries info.
+func With(ctx context.Context, info Info) context.Context {
+	return context.WithValue(ctx, infoKey{}, info)
+}
+
+func from(ctx context.Context) Info {
+	info, _ := ctx.Value(infoKey{}).(Info)
+	return info
+}
+
+// WithNamespace returns a context for the same caller in the namespace ns, which must be a valid name.
 func WithNamespace(ctx context.Context, ns string) context.Context {
-	return context.WithValue(ctx, namespaceKey{}, ns)
+	info := from(ctx)
+	info.Namespace = ns
+	return With(ctx, info)
+}
+
+// WithQueueing returns a context for the same caller with [Info.WantsQueueing] set.
+func WithQueueing(ctx context.Context) context.Context {
+	info := from(ctx)
+	info.WantsQueueing = true
+	return With(ctx, info)
 }
 
 // Namespace returns the context's namespace, or the default namespace if none is set.
-func Namespace(ctx context.Context) string {
-	if ns, _ := ctx.Value(namespaceKey{}).(string); ns != "" {
-		return ns
-	}
-	return namespace.Default
-}
+func Namespace(ctx context.Context) string { return cmp.Or(from(ctx).Namespace, namespace.Default) }
 
 // Qualify qualifies a plain id with the context's namespace.
 func Qualify(ctx context.Context, id string) string { return namespace.Qualify(Namespace(ctx), id) }
 
-// WithName returns a context that carries the caller's name.
-func WithName(ctx context.Context, name string) context.Context {
-	return context.WithValue(ctx, nameKey{}, name)
-}
-
 // Name returns the caller's name, or "" if none is set.
-func Name(ctx context.Context) string {
-	name, _ := ctx.Value(nameKey{}).(string)
-	return name
-}
-
-// WithUser returns a context that carries the caller's user name.
-func WithUser(ctx context.Context, user string) context.Context {
-	return context.WithValue(ctx, userKey{}, user)
-}
+func Name(ctx context.Context) string { return from(ctx).Name }
 
 // User returns the caller's user name, or "". It is for display only; use [Name] to identify the caller.
-func User(ctx context.Context) string {
-	user, _ := ctx.Value(userKey{}).(string)
-	return user
-}
+func User(ctx context.Context) string { return from(ctx).User }
 
-// WithQueueing returns a context in which a new transfer is queued, instead of rejected, if its bucket is unavailable.
-func WithQueueing(ctx context.Context) context.Context {
-	return context.WithValue(ctx, queueKey{}, true)
-}
-
-// WantsQueueing reports whether ctx comes from [WithQueueing].
-func WantsQueueing(ctx context.Context) bool { return ctx.Value(queueKey{}) != nil }
+// WantsQueueing returns [Info.WantsQueueing].
+func WantsQueueing(ctx context.Context) bool { return from(ctx).WantsQueueing }

@@ -24,13 +24,8 @@ type Access struct {
 	rights rights
 }
 
-type accessKey struct{}
-
 // AccessOf returns the Access stored in a request's context. If there is none, the result has no rights.
-func AccessOf(ctx context.Context) Access {
-	access, _ := ctx.Value(accessKey{}).(Access)
-	return access
-}
+func AccessOf(ctx context.Context) Access { return infoOf(ctx).access }
 
 // MaySelect reports whether the caller has a role in a namespace.
 func (access Access) MaySelect(ns string) bool {

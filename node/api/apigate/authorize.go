@@ -28,8 +28,6 @@ type Guard struct {
 	Issuers auth.Issuers
 }
 
-type identityKey struct{}
-
 // Authenticate rejects requests without a valid token. The next handler must pass all routes through [Guard.Authorize].
 func (g Guard) Authenticate(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -51,7 +49,9 @@ func (g Guard) Authenticate(next http.Handler) http.Handler {
 			refuseCall(w, r, err)
 			return
 		}
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), identityKey{}, who)))
+		info := infoOf(r.Context())
+		info.identity = who
+		next.ServeHTTP(w, r.WithContext(withInfo(r.Context(), info)))
 	})
 }
 
@@ -60,7 +60,8 @@ func (g Guard) Authenticate(next http.Handler) http.Handler {
 func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx := r.Context()
-		who, _ := ctx.Value(identityKey{}).(auth.Identity) // the zero value has no rights
+		info := infoOf(ctx)
+		who := info.identity // the zero value has no rights
 		access, err := g.decide(ctx, who, r.Header.Values(NamespaceHeader), route)
 		audit.From(ctx).SetCaller(who.Name, string(access.Role), access.Namespace)
 		audit.From(ctx).SetAction(route, routeRules[route].audit)
@@ -73,13 +74,14 @@ func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 		}
 		token := bearer(r.Header)
 		access.OIDC = auth.IsJWT(token)
-		ctx = caller.WithNamespace(context.WithValue(ctx, accessKey{}, access), access.Namespace)
-		ctx = caller.WithUser(ctx, who.User)
-		if g.Tokens == nil {
-			next.ServeHTTP(w, r.WithContext(ctx))
+		info.access = access
+		ctx = withInfo(ctx, info)
+		if g.Tokens == nil { // callers have no names, and cannot lose access
+			next.ServeHTTP(w, r.WithContext(caller.WithNamespace(ctx, access.Namespace)))
 			return
 		}
-		ctx, stop := supervise(caller.WithName(ctx, who.Name), w, func(ctx context.Context) error { return g.recheck(ctx, access, token, r.Method, route) })
+		ctx = caller.With(ctx, caller.Info{Namespace: access.Namespace, Name: who.Name, User: who.User})
+		ctx, stop := supervise(ctx, w, func(ctx context.Context) error { return g.recheck(ctx, access, token, r.Method, route) })
 		defer stop()
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})

@@ -49,7 +49,7 @@ func startCall(t *testing.T, b *Budget, path string, body io.Reader) heldCall {
 	r := httptest.NewRequestWithContext(ctx, http.MethodPost, path, io.NopCloser(body))
 	r.Header.Set("Content-Type", "application/proto")
 	go b.ReadBody(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		call.received <- r.Context().Value(decodedKey{}).(proto.Message)
+		call.received <- infoOf(r.Context()).message
 		<-ctx.Done()
 	})).ServeHTTP(call, r)
 	synctest.Wait()

@@ -31,9 +31,6 @@ func (i Interceptor) Wrap(next connect.ServerFunc) connect.ServerFunc {
 	}
 }
 
-// decodedKey is the context key for the request that [Budget.ReadBody] decoded.
-type decodedKey struct{}
-
 // decodedCall is the stream of a call whose only request is already decoded.
 type decodedCall struct {
 	Interceptor
@@ -47,7 +44,7 @@ type decodedCall struct {
 func (c decodedCall) Receive(message any) error {
 	request := message.(proto.Message)
 	to := request.ProtoReflect()
-	for field, value := range c.ctx.Value(decodedKey{}).(proto.Message).ProtoReflect().Range {
+	for field, value := range infoOf(c.ctx).message.ProtoReflect().Range {
 		to.Set(field, value)
 	}
 	c.event.Describe(request)

@@ -121,7 +121,9 @@ func (b *Budget) ReadBody(next http.Handler) http.Handler {
 			held.collect()
 			stop := b.moveIfSlow(r.Context(), held)
 			defer stop()
-			r = r.WithContext(context.WithValue(r.Context(), decodedKey{}, message))
+			info := infoOf(r.Context())
+			info.message = message
+			r = r.WithContext(withInfo(r.Context(), info))
 			r.Body = http.NoBody
 			WithStatus(next, w, r)
 		case errors.Is(e.Err, os.ErrDeadlineExceeded):

@@ -7,14 +7,12 @@ import (
 	"net/http"
 )
 
-type connKey struct{}
-
 // WithConn stores conn in ctx. Use it as the http.Server.ConnContext of any server whose handler uses [ResetIfCut].
 func WithConn(ctx context.Context, conn net.Conn) context.Context {
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
 	}
-	return context.WithValue(ctx, connKey{}, conn)
+	return withInfo(ctx, requestInfo{conn: conn})
 }
 
 // ResetIfCut resets the TCP connection of an HTTP/1.0 request unless its handler returns normally. In HTTP/1.0, which
@@ -22,7 +20,7 @@ func WithConn(ctx context.Context, conn net.Conn) context.Context {
 // response would look complete even if it was aborted or the process was killed.
 func ResetIfCut(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		conn, isTCP := r.Context().Value(connKey{}).(*net.TCPConn)
+		conn, isTCP := infoOf(r.Context()).conn.(*net.TCPConn)
 		if !isTCP || r.ProtoAtLeast(1, 1) {
 			next.ServeHTTP(w, r)
 			return

@@ -37,17 +37,16 @@ func (w *statusWriter) Flush() {
 	_ = http.NewResponseController(w.ResponseWriter).Flush()
 }
 
-type statusKey struct{}
-
 // WithStatus serves r with a context that lets the handler set the HTTP status of an error response.
 func WithStatus(next http.Handler, w http.ResponseWriter, r *http.Request) {
-	sw := &statusWriter{ResponseWriter: w}
-	next.ServeHTTP(sw, r.WithContext(context.WithValue(r.Context(), statusKey{}, sw)))
+	info := infoOf(r.Context())
+	info.response = &statusWriter{ResponseWriter: w}
+	next.ServeHTTP(info.response, r.WithContext(withInfo(r.Context(), info)))
 }
 
 // WantStatus overrides the HTTP status of the error that the handler is about to return.
 func WantStatus(ctx context.Context, status int) {
-	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
+	if sw := infoOf(ctx).response; sw != nil {
 		sw.status = status
 	}
 }
@@ -55,7 +54,7 @@ func WantStatus(ctx context.Context, status int) {
 // EndConnection closes the connection after the response, so that a load balancer can route the client's next call to
 // another node.
 func EndConnection(ctx context.Context) {
-	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
+	if sw := infoOf(ctx).response; sw != nil {
 		sw.Header().Set("Connection", "close")
 	}
 }
@@ -63,7 +62,7 @@ func EndConnection(ctx context.Context) {
 // HoldFlush suspends or resumes the flushing of stream messages. Use it when more messages follow immediately. Only the
 // goroutine that writes the response may call it.
 func HoldFlush(ctx context.Context, hold bool) {
-	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
+	if sw := infoOf(ctx).response; sw != nil {
 		sw.held = hold
 	}
 }
