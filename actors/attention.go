@@ -3,15 +3,10 @@ package actors
 import (
 	"context"
 
-	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
 	"godwit/actors/shardactor"
 )
-
-// WithoutCalm returns a context that lets list requests skip healthy completion groups and tasks without reading their
-// records.
-func WithoutCalm(ctx context.Context) context.Context { return entity.WithoutHealthy(ctx) }
 
 // TroubledHere counts this node's transfers, completion groups and tasks that need attention, except those that are
 // only waiting for a user to let them run.

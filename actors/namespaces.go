@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 
+	"godwit/actors/internal/base/entity"
 	"godwit/actors/record"
 	"godwit/internal/caller"
 )
@@ -16,7 +17,7 @@ func (s *System) Owned(ctx context.Context, ns string) (kinds []string, _ error)
 	}
 	entities := func(kind record.Kind) func() (int, error) {
 		return func() (int, error) {
-			ids, _, err := s.lists.Entities(ctx, kind, "", 1)
+			ids, _, err := s.lists.Entities(ctx, entity.Query{Kind: kind, Limit: 1})
 			return len(ids), err
 		}
 	}

@@ -226,9 +226,9 @@ func (s *Requests) getWhole(ctx context.Context, name string) (*syncs.Sync, erro
 }
 
 // getOrRead is like Get, but falls back to the stored state if this node cannot contact the sync's owner, as when
-// commands and a service share a data folder.
-func (s *Requests) getOrRead(ctx context.Context, name string) (*syncs.State, error) {
-	state, err := s.Get(ctx, name)
+// commands and a service share a data folder. listed is as in [message.EntityRequest].
+func (s *Requests) getOrRead(ctx context.Context, name string, listed bool) (*syncs.State, error) {
+	state, err := s.send(ctx, message.EntityRequest{At: syncAt(name), Op: message.OpGet, Listed: listed}, &recordpb.SyncCall{})
 	if !errcode.Has(err, errcode.NotOwner) {
 		return state, err
 	}
@@ -254,7 +254,9 @@ func (s *Requests) read(ctx context.Context, name string) (*syncs.State, error) 
 // List returns up to limit syncs in ctx's namespace, starting after the given name, and reports whether there are more.
 // Drafts are included. A quarantined sync has only its name and a failed run that holds the reason.
 func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
-	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.getOrRead, func(name string, why *errcode.Error) *syncs.State {
+	q := entity.Query{Kind: record.KindSync, After: after, Limit: limit}
+	get := func(ctx context.Context, name string) (*syncs.State, error) { return s.getOrRead(ctx, name, true) }
+	return entity.Page(ctx, s.Lister, q, errcode.SyncNotFound, get, func(name string, why *errcode.Error) *syncs.State {
 		return &syncs.State{Spec: plan.Spec{Name: name}, Runs: []syncs.Run{{Status: syncs.StatusFailed, Err: why}}}
 	})
 }

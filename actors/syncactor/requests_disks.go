@@ -23,7 +23,7 @@ func (s *Requests) checkSourceDisk(ctx context.Context, spec *plan.Spec, runs bo
 	if source == "" {
 		return nil
 	}
-	if own, err := s.getOrRead(ctx, spec.Name); err == nil && own.Last() != nil {
+	if own, err := s.getOrRead(ctx, spec.Name, false); err == nil && own.Last() != nil {
 		return nil
 	}
 	all, err := s.all(ctx)

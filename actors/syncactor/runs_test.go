@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/record"
 	"godwit/internal/speedtest"
@@ -129,7 +130,7 @@ func TestSyncAnnouncesAResumedRunWithTheRunThatFollows(t *testing.T) {
 				if paths := f.reported(0, plan.New); len(paths) != 21 {
 					f.Errorf("the report has %q", paths)
 				}
-				tasks, _, err := f.host.Entities(f.Context(), record.KindTask, "", 10)
+				tasks, _, err := f.host.Entities(f.Context(), entity.Query{Kind: record.KindTask, Limit: 10})
 				if err != nil || len(tasks) != c.tasks {
 					f.Errorf("%d tasks, %v; want %d", len(tasks), err, c.tasks)
 				}

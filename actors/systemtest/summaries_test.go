@@ -11,6 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
@@ -289,7 +290,7 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 		if n := counts.reads.Load(); n >= maxUnsummarized+3*groupCount {
 			c.Errorf("%d records were read", n)
 		}
-		if tasks, _, err := c.Any(0).Internals().Lister.Entities(c.Context(), record.KindTask, "", 2*endedCount); len(tasks) != endedCount+groupCount {
+		if tasks, _, err := c.Any(0).Internals().Lister.Entities(c.Context(), entity.Query{Kind: record.KindTask, Limit: 2 * endedCount}); len(tasks) != endedCount+groupCount {
 			c.Errorf("%d tasks are listed, %v", len(tasks), err)
 		}
 		if got := c.GetCompletion(ids[0]).State.Phase; !got.Ended() {

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
 	"godwit/actors/systemtest"
@@ -130,7 +129,7 @@ func TestAttentionOutlastsNodes(t *testing.T) {
 		c.Start("n3")
 		systemtest.Settle(time.Minute)
 		wantTroubled(c, 2, want)
-		tasks, _, err := c.Any(0).Tasks(actors.WithoutCalm(c.Context()), "", 10)
+		tasks, _, err := c.Any(0).Tasks(c.Context(), "", 10, true)
 		if err != nil || len(tasks) != 1 || tasks[0].State.CompletionGroup != "lost" {
 			c.Fatalf("the tasks that need attention are %+v, %v; want that of the group lost", tasks, err)
 		}

@@ -210,7 +210,7 @@ func TestCompletionDeleted(t *testing.T) {
 			c.Errorf("deleted before its end: %v", err)
 		}
 		c.WantCompletion("g", completion.PhaseDone)
-		page, more, err := c.Any(2).Completions(c.Context(), "", 10)
+		page, more, err := c.Any(2).Completions(c.Context(), "", 10, false)
 		if err != nil || more || len(page) != 1 {
 			c.Errorf("%d listed, %v, %v", len(page), more, err)
 		}
@@ -224,7 +224,7 @@ func TestCompletionDeleted(t *testing.T) {
 		if keys, err := c.Records.List(c.Context(), "members/", "", 10); err != nil || len(keys) > 0 {
 			c.Errorf("left behind: %v, %v", keys, err)
 		}
-		if page, _, err := c.Any(2).Completions(c.Context(), "", 10); err != nil || len(page) != 0 {
+		if page, _, err := c.Any(2).Completions(c.Context(), "", 10, false); err != nil || len(page) != 0 {
 			c.Errorf("%v listed, %v", page, err)
 		}
 	})

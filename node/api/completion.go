@@ -86,13 +86,13 @@ func (s *service) ListCompletionGroups(ctx context.Context, req *pb.ListCompleti
 		return nil, err
 	}
 	needsAttention := req.GetNeedsAttention()
-	if needsAttention {
-		ctx = actors.WithoutCalm(ctx)
+	fetch := func(ctx context.Context, after string, limit int) ([]actors.Completion, bool, error) {
+		return s.sets.Completions(ctx, after, limit, needsAttention)
 	}
 	keep := func(c actors.Completion) bool {
 		return match(string(c.State.Phase)) && (!needsAttention || (c.Task == nil && c.Attention() != nil))
 	}
-	page, next, err := completions.orderedPage(ctx, s.pages, req, completionOrdering, s.sets.Completions, keep)
+	page, next, err := completions.orderedPage(ctx, s.pages, req, completionOrdering, fetch, keep)
 	if err != nil {
 		return nil, err
 	}

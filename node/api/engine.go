@@ -69,7 +69,7 @@ type Sets interface {
 	// RecreateCompletion is like CreateCompletion, but replaces a finished group.
 	RecreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
 	CompletionResult(ctx context.Context, id string) (actors.Completion, error)
-	Completions(ctx context.Context, after string, limit int) (page []actors.Completion, more bool, err error)
+	Completions(ctx context.Context, after string, limit int, omitHealthy bool) (page []actors.Completion, more bool, err error)
 	EnableCompletion(ctx context.Context, id string) (actors.Completion, error)
 	CancelCompletion(ctx context.Context, id string) (actors.Completion, error)
 	AddToCompletion(ctx context.Context, id string, transfers []string) (actors.Completion, error)
@@ -84,7 +84,7 @@ type Sets interface {
 	DeleteGroup(ctx context.Context, name string) error
 
 	Task(ctx context.Context, id string) (actors.Task, error)
-	Tasks(ctx context.Context, after string, limit int) (page []actors.Task, more bool, err error)
+	Tasks(ctx context.Context, after string, limit int, omitHealthy bool) (page []actors.Task, more bool, err error)
 	RedeliverTask(ctx context.Context, id string) (actors.Task, error)
 	// UpdateTask applies the changes in spec to the webhook of a task.
 	UpdateTask(ctx context.Context, id string, spec task.Spec) (actors.Task, error)

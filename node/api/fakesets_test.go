@@ -91,7 +91,7 @@ func (f *fakeSets) CompletionResult(_ context.Context, id string) (actors.Comple
 	return f.changeCompletion(id, func(*actors.Completion) *errcode.Error { return nil })
 }
 
-func (f *fakeSets) Completions(_ context.Context, after string, limit int) ([]actors.Completion, bool, error) {
+func (f *fakeSets) Completions(_ context.Context, after string, limit int, _ bool) ([]actors.Completion, bool, error) {
 	return pageOf(f, f.completions, after, limit)
 }
 
@@ -219,7 +219,7 @@ func (f *fakeSets) Task(_ context.Context, id string) (actors.Task, error) {
 	return t, nil
 }
 
-func (f *fakeSets) Tasks(_ context.Context, after string, limit int) ([]actors.Task, bool, error) {
+func (f *fakeSets) Tasks(_ context.Context, after string, limit int, _ bool) ([]actors.Task, bool, error) {
 	return pageOf(f, f.tasks, after, limit)
 }
 

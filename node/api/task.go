@@ -53,13 +53,13 @@ func (s *service) ListTasks(ctx context.Context, req *pb.ListTasksRequest) (*pb.
 		return nil, err
 	}
 	needsAttention := req.GetNeedsAttention()
-	if needsAttention {
-		ctx = actors.WithoutCalm(ctx)
+	fetch := func(ctx context.Context, after string, limit int) ([]actors.Task, bool, error) {
+		return s.sets.Tasks(ctx, after, limit, needsAttention)
 	}
 	keep := func(t actors.Task) bool {
 		return match(string(t.State.Phase)) && (!needsAttention || t.State.Attention() != nil)
 	}
-	page, next, err := tasks.page(ctx, s.pages, req, s.sets.Tasks, keep)
+	page, next, err := tasks.page(ctx, s.pages, req, fetch, keep)
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,6 @@ func AskWith(ctx context.Context, through Requester, r message.EntityRequest, re
 		return errcode.Errorf(errcode.Internal, "encode %s: %v", r.Op, err)
 	}
 	r.Body = body
-	r.Listed = r.Op == message.OpGet && ctx.Value(forList{}) != nil
 	answer, err := through.Request(ctx, &r)
 	if waitsForRecord(r.At.Kind, r.Op) {
 		err = record.AsOutage(err)

@@ -1,8 +1,6 @@
 package entity
 
 import (
-	"context"
-
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/transfer/errcode"
@@ -48,14 +46,3 @@ func (e *Shell) reportHealth(ctx actor.Context) {
 		ctx.Send(e.cfg.Lists, &Listed{At: e.At, Health: health})
 	}
 }
-
-// withoutHealthy is the context key set by [WithoutHealthy].
-type withoutHealthy struct{}
-
-// WithoutHealthy returns a context that lets list requests omit healthy entities.
-func WithoutHealthy(ctx context.Context) context.Context {
-	return context.WithValue(ctx, withoutHealthy{}, true)
-}
-
-// OmitsHealthy reports whether ctx was derived from [WithoutHealthy].
-func OmitsHealthy(ctx context.Context) bool { return ctx.Value(withoutHealthy{}) != nil }

@@ -11,27 +11,34 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Lister lists entities across all nodes.
-type Lister interface {
-	// Entities returns up to limit IDs of the given kind in ctx's namespace, in order, starting after the given ID.
-	// more reports whether there are further IDs.
-	Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error)
+// Query selects a page of entities.
+type Query struct {
+	Kind record.Kind
+	// The page holds up to Limit entities whose IDs sort after After.
+	After string
+	Limit int
+	// OmitHealthy allows omitting entities that are known to be healthy, which saves reading their records.
+	OmitHealthy bool
 }
 
-// forList is the context key that marks requests made by [Page].
-type forList struct{}
+// Lister lists entities across all nodes.
+type Lister interface {
+	// Entities returns the IDs that q selects in ctx's namespace, in order. more reports whether there are further IDs.
+	Entities(ctx context.Context, q Query) (ids []string, more bool, err error)
+}
 
 // Page reads a page of entities using get, omitting any that were deleted concurrently. A quarantined entity is
-// represented by the result of setAside. Page also reports whether there are more entities.
-func Page[T any](ctx context.Context, lister Lister, kind record.Kind, after string, limit int, missing errcode.Code,
+// represented by the result of setAside. Page also reports whether there are more entities. The requests of
+// get should set the field Listed.
+func Page[T any](ctx context.Context, lister Lister, q Query, missing errcode.Code,
 	get func(context.Context, string) (T, error), setAside func(id string, why *errcode.Error) T,
 ) ([]T, bool, error) {
-	ids, more, err := lister.Entities(ctx, kind, after, limit)
+	ids, more, err := lister.Entities(ctx, q)
 	if err != nil {
 		return nil, false, err
 	}
 	found := make([]*T, len(ids))
-	group, ctx := errgroup.WithContext(context.WithValue(ctx, forList{}, true))
+	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(ParallelRequests)
 	for i, id := range ids {
 		group.Go(panics.Func(ctx, func() error {

@@ -67,7 +67,7 @@ func (s *Requests) EnableCompletion(ctx context.Context, id string) (Completion,
 // CancelCompletion finishes a group without running its task. It fails if the task may already have started, and does
 // nothing if the group is already canceled.
 func (s *Requests) CancelCompletion(ctx context.Context, id string) (Completion, error) {
-	err := entity.Ask(ctx, s.cluster, completionAt(id), message.OpCancel, &clusterpb.Empty{}, nil)
+	err := s.ask(ctx, completionAt(id), message.OpCancel, nil)
 	if err == nil || (errcode.Has(err, errcode.State) && s.cancelWaitingTask(ctx, id)) {
 		return s.Completion(ctx, id)
 	}
@@ -84,15 +84,16 @@ func (s *Requests) cancelWaitingTask(ctx context.Context, id string) bool {
 
 func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion, error) {
 	var res clusterpb.CompletionState
-	if err := entity.Ask(ctx, s.cluster, completionAt(id), op, &clusterpb.Empty{}, &res); err != nil {
+	if err := s.ask(ctx, completionAt(id), op, &res); err != nil {
 		return Completion{}, err
 	}
 	return s.withTask(ctx, DecodeCompletion(&res))
 }
 
-// Completions lists completion groups by id.
-func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]Completion, bool, error) {
-	return entity.Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, s.Completion, func(id string, why *errcode.Error) Completion {
+// Completions lists completion groups by id. With omitHealthy, it may leave out those that need no attention.
+func (s *Requests) Completions(ctx context.Context, after string, limit int, omitHealthy bool) ([]Completion, bool, error) {
+	q := entity.Query{Kind: record.KindCompletion, After: after, Limit: limit, OmitHealthy: omitHealthy}
+	return entity.Page(ctx, s.cluster, q, errcode.CompletionNotFound, s.forList().Completion, func(id string, why *errcode.Error) Completion {
 		return Completion{State: completion.State{Spec: completion.Spec{ID: id}, Phase: completion.PhaseFailed, Err: why}}
 	})
 }

@@ -44,7 +44,7 @@ func (s *Requests) ensureGroup(ctx context.Context, name string) error {
 }
 
 func (s *Requests) groupExists(ctx context.Context, name string) (bool, error) {
-	err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindGroup, ID: name}, message.OpExists, &clusterpb.Empty{}, nil)
+	err := s.ask(ctx, record.Address{Kind: record.KindGroup, ID: name}, message.OpExists, nil)
 	if err != nil && backend.AsError(err).Code == errcode.GroupNotFound {
 		return false, nil
 	}
@@ -57,7 +57,7 @@ func (s *Requests) checkQuota(ctx context.Context, name string) error {
 	if exists || err != nil {
 		return err
 	}
-	ids, _, err := s.cluster.Entities(ctx, record.KindGroup, "", maxGroups)
+	ids, _, err := s.cluster.Entities(ctx, entity.Query{Kind: record.KindGroup, Limit: maxGroups})
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (s *Requests) checkQuota(ctx context.Context, name string) error {
 // Group returns a transfer group.
 func (s *Requests) Group(ctx context.Context, name string) (Group, error) {
 	var res clusterpb.GroupState
-	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindGroup, ID: name}, message.OpGet, &clusterpb.Empty{}, &res); err != nil {
+	if err := s.ask(ctx, record.Address{Kind: record.KindGroup, ID: name}, message.OpGet, &res); err != nil {
 		return Group{}, err
 	}
 	return decodeGroup(&res), nil
@@ -82,7 +82,8 @@ func (s *Requests) Group(ctx context.Context, name string) (Group, error) {
 
 // Groups lists transfer groups by name, omitting the member order.
 func (s *Requests) Groups(ctx context.Context, after string, limit int) ([]Group, bool, error) {
-	page, more, err := entity.Page(ctx, s.cluster, record.KindGroup, after, limit, errcode.GroupNotFound, s.Group, func(name string, why *errcode.Error) Group {
+	q := entity.Query{Kind: record.KindGroup, After: after, Limit: limit}
+	page, more, err := entity.Page(ctx, s.cluster, q, errcode.GroupNotFound, s.forList().Group, func(name string, why *errcode.Error) Group {
 		return Group{State: group.State{Spec: group.Spec{Name: name}}, Err: why}
 	})
 	for i := range page {
@@ -103,5 +104,5 @@ func (s *Requests) ChangeGroup(ctx context.Context, name string, c group.Change,
 
 // DeleteGroup removes a group that has no unfinished members.
 func (s *Requests) DeleteGroup(ctx context.Context, name string) error {
-	return entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindGroup, ID: name}, message.OpDelete, &clusterpb.Empty{}, nil)
+	return s.ask(ctx, record.Address{Kind: record.KindGroup, ID: name}, message.OpDelete, nil)
 }

@@ -87,7 +87,7 @@ func CheckNew(ctx context.Context, s *Requests, spec *request.Spec) error {
 		return nil
 	}
 	var res clusterpb.CompletionState
-	err := entity.Ask(ctx, s.cluster, completionAt(spec.CompletionGroup), message.OpExists, &clusterpb.Empty{}, &res)
+	err := s.ask(ctx, completionAt(spec.CompletionGroup), message.OpExists, &res)
 	if err == nil && completion.Phase(res.GetGroup().GetPhase()) != completion.PhaseOpen {
 		err = closed("create transfer", spec.ID, spec.CompletionGroup, completion.Phase(res.GetGroup().GetPhase()))
 	}

@@ -4,10 +4,13 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
+	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -23,12 +26,27 @@ type Requests struct {
 	checkTask func(ns string, spec *task.Spec) *errcode.Error
 	// timeout is how long a request waits for an entity that is migrating to another node.
 	timeout time.Duration
+	// listing is set in the copy that reads the entities of a list; see [message.EntityRequest.Listed].
+	listing bool
 }
 
 // NewRequests returns a Requests for a cluster. checkTask is applied to every new or updated task. timeout is how long
 // a request waits for an entity that is migrating.
 func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string, spec *task.Spec) *errcode.Error, timeout time.Duration) *Requests {
 	return &Requests{cluster: cluster, sealer: sealer, checkTask: checkTask, timeout: timeout}
+}
+
+// forList returns a copy of s for reading the entities of a list.
+func (s *Requests) forList() *Requests {
+	list := *s
+	list.listing = true
+	return &list
+}
+
+// ask sends a request without arguments to an entity, and decodes the response into res, unless res is nil.
+func (s *Requests) ask(ctx context.Context, at record.Address, op string, res proto.Message) error {
+	r := message.EntityRequest{At: at, Op: op, Listed: s.listing && op == message.OpGet}
+	return entity.AskWith(ctx, s.cluster, r, &clusterpb.Empty{}, res)
 }
 
 // Router sends requests to transfers, groups and tasks on all nodes.

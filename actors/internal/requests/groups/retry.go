@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
@@ -47,7 +46,7 @@ func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, 
 // retrySource returns a group with its members and its secrets, and the states of its unsuccessful members.
 func (s *Requests) retrySource(ctx context.Context, id string) (g completion.State, current completion.Current, err error) {
 	var res clusterpb.CompletionState
-	if err := entity.Ask(ctx, s.cluster, completionAt(id), message.OpRetrySource, &clusterpb.Empty{}, &res); err != nil {
+	if err := s.ask(ctx, completionAt(id), message.OpRetrySource, &res); err != nil {
 		return g, nil, err
 	}
 	if g, err = record.DecodeCompletion(res.GetGroup(), s.sealer); err != nil {

@@ -114,19 +114,19 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 			return err
 		}
 	}
-	return entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: t.ID}, message.OpDelete, &clusterpb.Empty{}, nil)
+	return s.ask(ctx, record.Address{Kind: record.KindTask, ID: t.ID}, message.OpDelete, nil)
 }
 
 // askTask sends a request to a task. The ID may also have the form "task_NAME", which refers to the current task of
 // completion group NAME.
 func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 	var res clusterpb.TaskState
-	err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: id}, op, &clusterpb.Empty{}, &res)
+	err := s.ask(ctx, record.Address{Kind: record.KindTask, ID: id}, op, &res)
 	ns, plain := namespace.Split(id)
 	if name, ok := strings.CutPrefix(plain, completion.TaskID("", "")); ok && errors.Is(err, &errcode.Error{Code: errcode.TaskNotFound}) {
 		var group clusterpb.CompletionState
-		if entity.Ask(ctx, s.cluster, completionAt(namespace.Qualify(ns, name)), message.OpGet, &clusterpb.Empty{}, &group) == nil && group.GetGroup().GetTask() != "" {
-			err = entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: group.GetGroup().GetTask()}, op, &clusterpb.Empty{}, &res)
+		if s.ask(ctx, completionAt(namespace.Qualify(ns, name)), message.OpGet, &group) == nil && group.GetGroup().GetTask() != "" {
+			err = s.ask(ctx, record.Address{Kind: record.KindTask, ID: group.GetGroup().GetTask()}, op, &res)
 		}
 	}
 	if err != nil {
@@ -135,9 +135,10 @@ func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 	return DecodeTask(&res), nil
 }
 
-// Tasks lists tasks by id.
-func (s *Requests) Tasks(ctx context.Context, after string, limit int) ([]Task, bool, error) {
-	return entity.Page(ctx, s.cluster, record.KindTask, after, limit, errcode.TaskNotFound, s.Task, func(id string, why *errcode.Error) Task {
+// Tasks lists tasks by id. With omitHealthy, it may leave out those that need no attention.
+func (s *Requests) Tasks(ctx context.Context, after string, limit int, omitHealthy bool) ([]Task, bool, error) {
+	q := entity.Query{Kind: record.KindTask, After: after, Limit: limit, OmitHealthy: omitHealthy}
+	return entity.Page(ctx, s.cluster, q, errcode.TaskNotFound, s.forList().Task, func(id string, why *errcode.Error) Task {
 		return Task{State: task.State{ID: id, Phase: task.PhaseDeadLetter, Err: why}}
 	})
 }

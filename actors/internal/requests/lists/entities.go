@@ -17,15 +17,15 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Entities returns the sorted ids of up to limit entities of a kind, starting after the given id.
+// Entities returns the sorted ids of the entities that q selects.
 // It covers the namespace of ctx, which may be [namespace.All], on all nodes.
-func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error) {
+func (l *Lister) Entities(ctx context.Context, q entity.Query) (ids []string, more bool, err error) {
 	call := &clusterpb.EntityListCall{
 		Namespace:      caller.Namespace(ctx),
-		Kind:           string(kind),
-		After:          after,
-		Limit:          int32(limit),
-		NeedsAttention: entity.OmitsHealthy(ctx),
+		Kind:           string(q.Kind),
+		After:          q.After,
+		Limit:          int32(q.Limit),
+		NeedsAttention: q.OmitHealthy,
 	}
 	here := func(ctx context.Context) (found[string], error) {
 		return l.entitiesHere(ctx, call)
@@ -44,7 +44,7 @@ func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, l
 	}
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
-	return ids[:min(len(ids), limit)], len(ids) > limit, nil
+	return ids[:min(len(ids), q.Limit)], len(ids) > q.Limit, nil
 }
 
 func (l *Lister) entitiesHere(ctx context.Context, c *clusterpb.EntityListCall) (found[string], error) {

@@ -217,16 +217,16 @@ func (h *Host) Request(ctx context.Context, request message.ForTransfer) (*messa
 }
 
 // Entities implements [entity.Lister].
-func (h *Host) Entities(ctx context.Context, kind record.Kind, after string, limit int) ([]string, bool, error) {
+func (h *Host) Entities(ctx context.Context, q entity.Query) ([]string, bool, error) {
 	all, err := h.addresses(ctx)
 	var ids []string
 	for _, at := range all {
-		if at.Kind == kind && at.ID > after {
+		if at.Kind == q.Kind && at.ID > q.After {
 			ids = append(ids, at.ID)
 		}
 	}
 	slices.Sort(ids)
-	return ids[:min(len(ids), limit)], len(ids) > limit, err
+	return ids[:min(len(ids), q.Limit)], len(ids) > q.Limit, err
 }
 
 func (h *Host) addresses(ctx context.Context) (all []record.Address, _ error) {
