@@ -69,15 +69,13 @@ func (w work) keyAt(host hostlimit.Key) hostlimit.Key {
 	return host.ForWork(w.namespace+"/"+w.name, w.limits)
 }
 
-type callKey struct{}
-
 // Context returns a context whose requests are subject to the host limits.
 func (gs *Gates) Context(ctx context.Context, c Call) context.Context {
 	outer := callOf(ctx)
 	if outer != nil && (outer.gates != gs || outer.latest.Load() == nil) {
 		outer = nil // the outer call holds no connection at these gates, so it cannot block this call
 	}
-	return context.WithValue(ctx, callKey{}, &call{Call: c, gates: gs, outer: outer})
+	return withCall(ctx, &call{Call: c, gates: gs, outer: outer})
 }
 
 // WithLimits adds job-specific limits to a context returned by [Gates.Context]. The context must not have been used for
@@ -90,12 +88,13 @@ func WithLimits(ctx context.Context, name string, limits hostlimit.Limits) conte
 	}
 	w := work{namespace: c.Login.Namespace, name: name, limits: limits}
 	works := append(slices.Clip(c.works), w)
-	return context.WithValue(ctx, callKey{}, &call{Call: c.Call, gates: c.gates, outer: c.outer, works: works})
+	return withCall(ctx, &call{Call: c.Call, gates: c.gates, outer: c.outer, works: works})
 }
 
-func callOf(ctx context.Context) *call {
-	c, _ := ctx.Value(callKey{}).(*call)
-	return c
+func callOf(ctx context.Context) *call { return scopeOf(ctx).call }
+
+func withCall(ctx context.Context, c *call) context.Context {
+	return withScope(ctx, func(s *scope) { s.call = c })
 }
 
 func (c *call) usedGate(g *gate) bool { return c.latest.Load().gate == g }
@@ -115,10 +114,10 @@ func Nested(ctx context.Context) context.Context {
 		return ctx
 	}
 	c := callOf(ctx)
-	return context.WithValue(ctx, callKey{}, &call{Call: c.Call, gates: c.gates, outer: c, works: c.works})
+	return withCall(ctx, &call{Call: c.Call, gates: c.gates, outer: c, works: c.works})
 }
 
 // Continue returns a copy of ctx whose requests are attributed to the same [Call] as those of an earlier context.
 func Continue(ctx, earlier context.Context) context.Context {
-	return context.WithValue(ctx, callKey{}, callOf(earlier))
+	return withCall(ctx, callOf(earlier))
 }

@@ -23,15 +23,13 @@ type check struct {
 	used atomic.Bool
 }
 
-type checkKey struct{}
-
 // WithCheckedWrites returns a context whose writes depend on an earlier check of their file. Like [AfterCheck] requests,
 // they fail instead of waiting for a long pause, so that the caller checks again. They keep their class.
 //
 // If the first write waits long for another reason, it calls repeat once it is admitted, and fails with a transient error
 // if repeat fails. For writes without content, repeat may be nil. They then skip the congestion windows.
 func WithCheckedWrites(ctx context.Context, repeat func(context.Context) error) context.Context {
-	return context.WithValue(ctx, checkKey{}, &check{ctx: ctx, repeat: repeat})
+	return withScope(ctx, func(s *scope) { s.check = &check{ctx: ctx, repeat: repeat} })
 }
 
 // renew repeats the check of the destination file after a write has been queued for a long time, and returns an error

@@ -35,36 +35,29 @@ const (
 
 var errNoCapacity = errors.New("all connections to the host are in use")
 
-// classValue is the context value that holds the class.
+// classValue holds the class of a context. Derived contexts share it, so [EndClass] affects them too.
 type classValue struct {
 	class           Class
 	isRepeat        bool
 	ended, declined atomic.Bool
 }
 
-type classKey struct{}
-
 // WithClass returns a context whose requests have the given class. If ctx already has a class with a greater value,
 // that class is kept.
 func WithClass(ctx context.Context, class Class) context.Context {
-	return context.WithValue(ctx, classKey{}, &classValue{class: max(class, classOf(ctx))})
+	return withScope(ctx, func(s *scope) { s.class = &classValue{class: max(class, s.class.current())} })
 }
 
 // EndClass resets a context from [WithClass] to [Ordinary] for later requests. It reports whether one of the context's
 // [Extra] requests failed instead of waiting.
 func EndClass(ctx context.Context) (declined bool) {
-	v := classValueOf(ctx)
+	v := scopeOf(ctx).class
 	v.ended.Store(true)
 	return v.declined.Load()
 }
 
-func classValueOf(ctx context.Context) *classValue {
-	v, _ := ctx.Value(classKey{}).(*classValue)
-	return v
-}
-
-func classOf(ctx context.Context) Class {
-	if v := classValueOf(ctx); v != nil && !v.ended.Load() {
+func (v *classValue) current() Class {
+	if v != nil && !v.ended.Load() {
 		return v.class
 	}
 	return Ordinary

@@ -123,11 +123,10 @@
 //
 // # Reading order
 //
-// Start with call.go and pass.go for the request lifecycle, gate.go for the queue, and limiter.go for the limits.
-// Special cases are in check.go, class.go, job.go, overdraft.go, pause.go, race.go, repeat.go and window.go.
-// See response.go and forbidden.go
-// for HTTP, conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package
-// admission.
+// Start with context.go, call.go and pass.go for the request lifecycle, gate.go for the queue, and limiter.go for the
+// limits. Special cases are in check.go, class.go, job.go, overdraft.go, pause.go, race.go, repeat.go and window.go. See
+// response.go and forbidden.go for HTTP, conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go
+// for the API used by package admission.
 //
 // See docs/adr/gate.md for the design rationale.
 package hostgate

@@ -33,13 +33,11 @@ type permission struct {
 	granted bool
 }
 
-type beforeGETKey struct{}
-
 // BeforeGET returns the context for a HEAD request that the caller retries as a GET if it fails. A 403 response to such
 // a request is not treated as a sign of overload, because a URL signed for GET rejects every HEAD. Otherwise a 403
 // followed by a successful GET would look like throttling. See TestForbiddenHEADIsNoLoad.
 func BeforeGET(ctx context.Context) context.Context {
-	return context.WithValue(ctx, beforeGETKey{}, true)
+	return withScope(ctx, func(s *scope) { s.beforeGET = true })
 }
 
 // RepeatForbidden calls send, and retries it after a delay while it returns a 403 that may be caused by throttling.

@@ -31,18 +31,18 @@ func (j *Job) Repeats() int64 { return j.repeats.Load() }
 
 // CountRepeat adds a request to the [Job.Repeats] of ctx's job, if it has one.
 func CountRepeat(ctx context.Context) {
-	if j, ok := ctx.Value(jobKey{}).(*Job); ok {
+	if j := scopeOf(ctx).job; j != nil {
 		j.repeats.Add(1)
 	}
 }
 
-type jobKey struct{}
-
 // WithJob returns a context whose requests belong to a job.
-func WithJob(ctx context.Context, j *Job) context.Context { return context.WithValue(ctx, jobKey{}, j) }
+func WithJob(ctx context.Context, j *Job) context.Context {
+	return withScope(ctx, func(s *scope) { s.job = j })
+}
 
-func originOf(ctx context.Context) origin {
-	if j, ok := ctx.Value(jobKey{}).(*Job); ok {
+func originOf(j *Job) origin {
+	if j != nil {
 		if o := j.origin.Load(); o != nil {
 			return *o
 		}

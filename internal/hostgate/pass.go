@@ -104,26 +104,26 @@ const (
 // Enter fails if ctx is done, if [Call.Recheck] fails, or if an [Extra] request gets no connection. It returns a
 // transient *errcode.Error if the request cannot wait out a pause.
 func Enter(ctx context.Context, r Request) (*Pass, error) {
-	c := callOf(ctx)
+	s := scopeOf(ctx)
+	c := s.call
 	if c == nil {
 		return nil, nil
 	}
 	g := c.gates.gateFor(cmp.Or(r.Host, c.Host), work{})
 	parked := r.Continues
 	r.Continues = nil // otherwise each pass would keep all earlier ones in memory
-	p := &Pass{request: r, call: c, gate: g, class: classOf(ctx), continues: parked != nil}
+	p := &Pass{request: r, call: c, gate: g, class: s.class.current(), continues: parked != nil}
 	if parked != nil {
 		p.loan = parked.loan
 	}
 	if c.Writes {
-		p.check, _ = ctx.Value(checkKey{}).(*check)
+		p.check = s.check
 	}
 	followsCheck := p.check != nil && !p.check.used.Swap(true)
-	p.origin = originOf(ctx)
-	class := classValueOf(ctx)
-	p.isRepeat = class != nil && class.isRepeat
-	p.isLookup = ctx.Value(lookupKey{}) != nil
-	p.beforeGET = ctx.Value(beforeGETKey{}) != nil
+	p.origin = originOf(s.job)
+	p.isRepeat = s.class != nil && s.class.isRepeat
+	p.isLookup = s.isLookup
+	p.beforeGET = s.beforeGET
 	p.unreadSince.Store(awaitsServer)
 	for _, w := range c.works {
 		p.limiters = append(p.limiters, &c.gates.gateFor(g.host, w).shared)
@@ -139,7 +139,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		return p, nil
 	}
 	if p.declines() {
-		class.declined.Store(true)
+		s.class.declined.Store(true)
 		p.Leave()
 		return nil, errNoCapacity
 	}
@@ -160,7 +160,7 @@ func (p *Pass) await(ctx context.Context, followsCheck bool) error {
 	// A low rate limit or a Retry-After header can keep a request queued for minutes, far longer than its timeout.
 	// Suspend the timers of all enclosing contexts, or the request would time out and use up a retry without being
 	// sent. See TestWaitingIsNoTimeout.
-	for t := timerOf(ctx); t != nil; t = t.outer {
+	for t := scopeOf(ctx).timer; t != nil; t = t.outer {
 		t.suspend()
 		defer t.resume()
 	}

@@ -83,7 +83,7 @@ func (r *Race[T]) tick() {
 	// The repeat gets a call of its own, so that it becomes the call's latest request only if it wins.
 	c := r.first.call
 	one := &repeat[T]{call: &call{Call: c.Call, gates: c.gates, outer: c.outer, works: c.works}}
-	ctx, cancel := context.WithCancel(ForRepeat(context.WithValue(r.ctx, callKey{}, one.call)))
+	ctx, cancel := context.WithCancel(ForRepeat(withCall(r.ctx, one.call)))
 	one.cancel = cancel
 	r.repeats = append(r.repeats, one)
 	r.running.Go(panics.Guard(ctx, func() {

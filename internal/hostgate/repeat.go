@@ -78,8 +78,10 @@ func (gs *Gates) Repeats() *RepeatTotals { return &gs.repeats }
 // ForRepeat returns the context for a request that duplicates one in progress. Such a request is [Extra], goes to the
 // front of the queue, and is not repeated itself. Its wait does not suspend the timeouts of the original request.
 func ForRepeat(ctx context.Context) context.Context {
-	ctx = context.WithValue(ctx, timerKey{}, (*Timer)(nil))
-	return context.WithValue(ctx, classKey{}, &classValue{class: Extra, isRepeat: true})
+	return withScope(ctx, func(s *scope) {
+		s.timer = nil
+		s.class = &classValue{class: Extra, isRepeat: true}
+	})
 }
 
 // welcomesRepeats reports whether nothing suggests that p's host or the link to it needs fewer requests.

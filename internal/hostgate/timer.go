@@ -23,18 +23,11 @@ type Timer struct {
 	armed   bool
 }
 
-type timerKey struct{}
-
-func timerOf(ctx context.Context) *Timer {
-	t, _ := ctx.Value(timerKey{}).(*Timer)
-	return t
-}
-
 // AfterFunc is like [time.AfterFunc], but the timer is suspended while a request of the returned context is queued at a
 // gate.
 func AfterFunc(ctx context.Context, d time.Duration, f func()) (context.Context, *Timer) {
-	t := &Timer{outer: timerOf(ctx), due: time.Now().Add(d), timer: time.AfterFunc(d, panics.Guard(ctx, f))}
-	return context.WithValue(ctx, timerKey{}, t), t
+	t := &Timer{outer: scopeOf(ctx).timer, due: time.Now().Add(d), timer: time.AfterFunc(d, panics.Guard(ctx, f))}
+	return withScope(ctx, func(s *scope) { s.timer = t }), t
 }
 
 // WithTimeout is like [context.WithTimeout], but excludes time spent queued at a gate. On timeout, [context.Cause]

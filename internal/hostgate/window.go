@@ -74,11 +74,11 @@ type hostWindow struct {
 // extra slot, or it was allowed ahead of other jobs.
 type loan struct{ fromHost, fromNode, overtakes bool }
 
-type lookupKey struct{}
-
 // ForLookup returns a context for list and stat requests, which do not compete with downloads in the congestion
 // windows.
-func ForLookup(ctx context.Context) context.Context { return context.WithValue(ctx, lookupKey{}, true) }
+func ForLookup(ctx context.Context) context.Context {
+	return withScope(ctx, func(s *scope) { s.isLookup = true })
+}
 
 // EnableWindow enables congestion control, which limits concurrent requests to what the network link can carry. It must
 // be called before the first request.

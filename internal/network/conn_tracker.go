@@ -30,13 +30,12 @@ type connTracker struct {
 	dialed, used atomic.Pointer[endConn]
 }
 
-type connTrackerKey struct{}
-
 // trackConns returns a tracker for r. The caller sends the tracker's copy of r, and then calls finish.
 func trackConns(r *http.Request) *connTracker {
 	t := &connTracker{began: time.Now(), ctx: r.Context()}
 	trace := &httptrace.ClientTrace{GotConn: t.gotConn, PutIdleConn: t.putIdle, TLSHandshakeDone: t.handshakeDone}
-	t.request = r.WithContext(httptrace.WithClientTrace(context.WithValue(r.Context(), connTrackerKey{}, t), trace))
+	ctx := withScope(r.Context(), func(s *scope) { s.conns = t })
+	t.request = r.WithContext(httptrace.WithClientTrace(ctx, trace))
 	return t
 }
 

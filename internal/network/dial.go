@@ -58,7 +58,7 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 		return nil, err
 	}
 	conn.watchAcks()
-	if t, ok := ctx.Value(connTrackerKey{}).(*connTracker); ok {
+	if t := scopeOf(ctx).conns; t != nil {
 		t.dialed.Store(conn)
 	} else {
 		conn.ctx.Store(&ctx)

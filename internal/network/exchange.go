@@ -86,7 +86,7 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 			return nil
 		},
 	}
-	x.Context = httptrace.WithClientTrace(context.WithValue(ctx, exchangeKey{}, x), &x.trace)
+	x.Context = httptrace.WithClientTrace(withScope(ctx, func(s *scope) { s.exchange = x }), &x.trace)
 	return x
 }
 
@@ -96,11 +96,9 @@ func (x *Exchange) Cancel(cause error) {
 	x.pass.Load().Leave()
 }
 
-type exchangeKey struct{}
-
 // passOf returns the host limiter's permit for the request that triggered a dial, or nil if there is none.
 func passOf(ctx context.Context) *hostgate.Pass {
-	if x, ok := ctx.Value(exchangeKey{}).(*Exchange); ok {
+	if x := scopeOf(ctx).exchange; x != nil {
 		return x.pass.Load()
 	}
 	return nil
@@ -109,7 +107,7 @@ func passOf(ctx context.Context) *hostgate.Pass {
 // offerOf returns the host that takes a new HTTP/2 connection, or nil if the request that triggered a dial needs
 // HTTP/1.1.
 func offerOf(ctx context.Context) *streamHost {
-	if x, ok := ctx.Value(exchangeKey{}).(*Exchange); ok {
+	if x := scopeOf(ctx).exchange; x != nil {
 		return x.offersHTTP2.Load()
 	}
 	return nil

@@ -28,9 +28,9 @@ func (d *httpDialer) dialPlain(ctx context.Context, network, address string) (ne
 	if d.proxy != nil && d.proxy.forwards() {
 		connect = d.proxy.open
 	}
-	to, forwarded := ctx.Value(forwardedKey{}).(Target)
-	if !forwarded {
-		to = Target{Scheme: "http", Address: address}
+	to := Target{Scheme: "http", Address: address}
+	if forwarded := scopeOf(ctx).forwarded; forwarded != nil {
+		to = *forwarded
 	}
 	return d.openCounted(ctx, address, func() (net.Conn, error) {
 		return d.config.observe(ctx, d.route, to, func() (net.Conn, error) { return connect(ctx, network, address) })

@@ -61,21 +61,17 @@ type refusal struct {
 	err       errcode.Error
 }
 
-type retriedKey struct{}
-
 // Retried returns a context for a job that the user retried after a login failure. With this context, Logins ignores
 // cached rejections of attempts that started at or before failed, because the account may have been fixed since.
 func Retried(ctx context.Context, failed time.Time) context.Context {
-	return context.WithValue(ctx, retriedKey{}, failed)
+	return withScope(ctx, func(s *scope) { s.retried = failed })
 }
-
-type optionalKey struct{}
 
 // Optional returns a context for opening an extra connection that may exceed the server's connection limit. Some
 // servers report that as a failed login, so a rejection in this context is not cached, and the caller retries with a
 // regular context.
 func Optional(ctx context.Context) context.Context {
-	return context.WithValue(ctx, optionalKey{}, true)
+	return withScope(ctx, func(s *scope) { s.optional = true })
 }
 
 // Connect calls login, which connects to a server and logs in, unless the account was recently rejected. account
@@ -88,7 +84,7 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 	}
 	defer a.End()
 	err := login()
-	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login && ctx.Value(optionalKey{}) == nil { //nolint:errorlint // a wrapped refusal is not the result
+	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login && !scopeOf(ctx).optional { //nolint:errorlint // a wrapped refusal is not the result
 		a.refusedAtLogin(e)
 	} else if err == nil {
 		a.accepted()
@@ -135,19 +131,17 @@ type LoginAttempt struct {
 	trial chan struct{}
 }
 
-type attemptKey struct{}
-
 // Context returns the context to use for the attempt's requests. If the server rejects the password while a request is
 // waiting for the host limiter, that request is not sent.
 func (a *LoginAttempt) Context(ctx context.Context) context.Context {
-	return context.WithValue(ctx, attemptKey{}, a)
+	return withScope(ctx, func(s *scope) { s.login = a })
 }
 
 // HoldLogins makes concurrent login attempts wait longer for the result of the attempt in ctx, which is expected within
 // timeout. Otherwise they would all send the password to a server that is slow to reject it. Call it only after the
 // host limiter has admitted the request, because the waiting attempts may hold the slots that the request needs.
 func HoldLogins(ctx context.Context, timeout time.Duration) {
-	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
+	a := scopeOf(ctx).login
 	a.update(func(s *loginState) {
 		if a.trial != nil {
 			s.trialEnd = time.Now().Add(min(timeout, maxHold) + requestWait)
@@ -158,23 +152,20 @@ func HoldLogins(ctx context.Context, timeout time.Duration) {
 // refusedMeanwhile checks whether the server has rejected the credentials since the login attempt in ctx began. It
 // returns the cached login error, or nil.
 func refusedMeanwhile(ctx context.Context) (e *errcode.Error) {
-	if a, _ := ctx.Value(attemptKey{}).(*LoginAttempt); a != nil {
-		failed, _ := ctx.Value(retriedKey{}).(time.Time)
-		a.update(func(s *loginState) { e = s.refusalFor(a.folder, failed) })
-	}
+	a := scopeOf(ctx).login
+	a.update(func(s *loginState) { e = s.refusalFor(a.folder, scopeOf(ctx).retried) })
 	return e
 }
 
 // isUnverified reports whether ctx's login attempt uses a password that the server has not yet accepted.
 func isUnverified(ctx context.Context) (unverified bool) {
-	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
-	a.update(func(s *loginState) { unverified = !s.isAccepted() })
+	scopeOf(ctx).login.update(func(s *loginState) { unverified = !s.isAccepted() })
 	return unverified
 }
 
 func (l *Logins) begin(ctx context.Context, account any, folder string, wait time.Duration) (*LoginAttempt, *errcode.Error) {
 	key := sha256.Sum256(fmt.Appendf(nil, "%#v", account))
-	failed, _ := ctx.Value(retriedKey{}).(time.Time)
+	failed := scopeOf(ctx).retried
 	for {
 		l.mu.Lock()
 		s := l.stateOf(key)

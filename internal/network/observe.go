@@ -59,13 +59,10 @@ func (c *Config) observe(ctx context.Context, r routeKey, to Target, dial func()
 
 func (to Target) url() *url.URL { return &url.URL{Scheme: to.Scheme, Host: to.Address} }
 
-// forwardedKey is the context key for the Target of a proxied request. It is needed because net/http passes only the
-// proxy's address to the dialer.
-type forwardedKey struct{}
-
+// withForwarded returns a copy of r that tells the dialer which server the proxy forwards it to.
 func withForwarded(r *http.Request) *http.Request {
-	to := Target{Scheme: "http", Address: net.JoinHostPort(r.URL.Hostname(), portOf(r.URL))}
-	return r.WithContext(context.WithValue(r.Context(), forwardedKey{}, to))
+	to := &Target{Scheme: "http", Address: net.JoinHostPort(r.URL.Hostname(), portOf(r.URL))}
+	return r.WithContext(withScope(r.Context(), func(s *scope) { s.forwarded = to }))
 }
 
 // TryConnect opens and closes a connection to a target, which must not have OwnStore set. The Observer is not notified.

@@ -28,18 +28,32 @@ type Meter struct {
 // Connected reports whether any flow has reached a server.
 func (m *Meter) Connected() bool { return m.connected.Load() }
 
-type meterKey struct{}
+// scope says where the flows of a context are reported. It travels in the context because flows begin in HTTP
+// transports, below the SDKs of object stores. A derived context gets a changed copy. Either field may be nil.
+type scope struct {
+	meter   *Meter
+	observe func(context.Context, *Flow)
+}
+
+type scopeKey struct{}
+
+func scopeOf(ctx context.Context) scope {
+	s, _ := ctx.Value(scopeKey{}).(scope)
+	return s
+}
+
+func withScope(ctx context.Context, s scope) context.Context {
+	return context.WithValue(ctx, scopeKey{}, s)
+}
 
 // WithMeter returns a copy of ctx that carries m. Flows started with that context are counted by m.
 func WithMeter(ctx context.Context, m *Meter) context.Context {
-	return context.WithValue(ctx, meterKey{}, m)
+	return withScope(ctx, scope{meter: m, observe: scopeOf(ctx).observe})
 }
-
-type observerKey struct{}
 
 // WithObserver returns a copy of ctx that makes [Begin] call observe with its context and the new flow.
 func WithObserver(ctx context.Context, observe func(context.Context, *Flow)) context.Context {
-	return context.WithValue(ctx, observerKey{}, observe)
+	return withScope(ctx, scope{meter: scopeOf(ctx).meter, observe: observe})
 }
 
 // Reset discards all flows and sets the count to n bytes.
@@ -74,13 +88,14 @@ type Flow struct {
 
 // Begin starts a flow of size bytes, which the caller must end. It returns nil if ctx has no meter.
 func Begin(ctx context.Context, size int64) *Flow {
-	m, _ := ctx.Value(meterKey{}).(*Meter)
+	s := scopeOf(ctx)
+	m := s.meter
 	if m == nil {
 		return nil
 	}
 	f := &Flow{meter: m, size: size}
-	if observe, ok := ctx.Value(observerKey{}).(func(context.Context, *Flow)); ok {
-		observe(ctx, f)
+	if s.observe != nil {
+		s.observe(ctx, f)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
