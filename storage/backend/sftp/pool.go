@@ -222,12 +222,12 @@ func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Du
 	if err != nil {
 		return nil, err
 	}
-	ctx = context.WithValue(ctx, passKey{}, pass)
+	r := leaseRequest{to: to, use: u, timeout: timeout, pass: pass}
 	c.sweep(to)
-	s, err := c.enter(ctx, to, u, timeout, suspected)
+	s, err := c.enter(ctx, r, suspected)
 	for err == nil && !pass.Use(s.conn.counted) { // the host limiter just closed the idle connection
 		s.release(true)
-		s, err = c.enter(ctx, to, u, timeout, suspected)
+		s, err = c.enter(ctx, r, suspected)
 	}
 	if err != nil {
 		pass.Leave()
@@ -253,16 +253,17 @@ func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Du
 	return s, nil
 }
 
-type passKey struct{}
-
-// passOf returns the host limiter permit of the caller that is opening a session, or nil.
-func passOf(ctx context.Context) *hostgate.Pass {
-	pass, _ := ctx.Value(passKey{}).(*hostgate.Pass)
-	return pass
+// leaseRequest is a request for a lease that the host limiter has admitted.
+type leaseRequest struct {
+	to      account
+	use     use
+	timeout time.Duration  // for opening a session
+	pass    *hostgate.Pass // nil without a host limiter
 }
 
 // enter admits an operation to an account and returns its session lease.
-func (c *Client) enter(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (s *sessionLease, err error) {
+func (c *Client) enter(ctx context.Context, r leaseRequest, suspected *suspectedLimit) (s *sessionLease, err error) {
+	to := r.to
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	g := c.groups[to]
@@ -274,7 +275,7 @@ func (c *Client) enter(ctx context.Context, to account, u use, timeout time.Dura
 	defer c.forgetEmpty(to)
 	defer func() { g.callers-- }()
 	if ctx.Value(sourceKey{}) == any(to) {
-		return c.findLease(ctx, g, to, u, timeout)
+		return c.findLease(ctx, g, r)
 	}
 	if !c.admit(ctx, g, to, suspected != nil) {
 		return nil, cmp.Or(ctx.Err(), c.unresolved(to, suspected))
@@ -288,42 +289,42 @@ func (c *Client) enter(ctx context.Context, to account, u use, timeout time.Dura
 		s.among = among
 		s.resolves = suspected
 	}()
-	return c.findLease(ctx, g, to, u, timeout)
+	return c.findLease(ctx, g, r)
 }
 
 // findLease waits for a lease or opens a session. The caller must hold the lock, which is released while waiting.
-func (c *Client) findLease(ctx context.Context, g *group, to account, u use, timeout time.Duration) (*sessionLease, error) {
+func (c *Client) findLease(ctx context.Context, g *group, r leaseRequest) (*sessionLease, error) {
 	for earlier := g.failure; ctx.Err() == nil; {
-		s, open := g.choose(u, c.limitsOf(to))
+		s, open := g.choose(r.use, c.limitsOf(r.to))
 		switch {
 		case s != nil:
-			return c.join(s, u), nil
-		case g.failure != earlier && u != useAlone:
+			return c.join(s, r.use), nil
+		case g.failure != earlier && r.use != useAlone:
 			return nil, new(*g.failure)
 		case !open:
 			c.awaitChange(ctx, g)
 			continue
 		}
-		opened, err := c.grow(ctx, g, to, u, timeout)
-		if err == nil || u == useAlone || ctx.Err() != nil || panics.From(err) != nil {
+		opened, err := c.grow(ctx, g, r)
+		if err == nil || r.use == useAlone || ctx.Err() != nil || panics.From(err) != nil {
 			return opened, err
 		}
 		if g.leastUsed() == nil {
 			// Don't share a login failure with other waiters, because only some callers are allowed to retry a login.
-			if e := network.Describe(ctx, err, to.host); e.Code != errcode.Login {
+			if e := network.Describe(ctx, err, r.to.host); e.Code != errcode.Login {
 				g.failure = new(*e)
 			}
 			return nil, err
 		}
-		c.lower(to, math.MaxInt, len(g.sessions)) // the server may be at its connection limit
+		c.lower(r.to, math.MaxInt, len(g.sessions)) // the server may be at its connection limit
 	}
 	return nil, ctx.Err()
 }
 
 // grow opens a session. The caller must hold the lock, which is released while opening.
-func (c *Client) grow(ctx context.Context, g *group, to account, u use, timeout time.Duration) (*sessionLease, error) {
+func (c *Client) grow(ctx context.Context, g *group, r leaseRequest) (*sessionLease, error) {
 	shared := 1
-	if u == useAlone {
+	if r.use == useAlone {
 		shared = 0
 	}
 	g.opening++
@@ -335,9 +336,9 @@ func (c *Client) grow(ctx context.Context, g *group, to account, u use, timeout 
 		g.openingShared -= shared
 		g.notify()
 	}()
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	return c.openSession(ctx, to, u)
+	return c.openSession(ctx, r)
 }
 
 // awaitChange waits until g changes or ctx is done. The caller must hold the lock, which is released while waiting.

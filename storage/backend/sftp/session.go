@@ -124,8 +124,8 @@ func (s *session) depth() int { return min(s.blocksIn(window), s.maxSent) + 2 }
 func (s *session) blocksIn(size int) int { return size / max(s.blockSize(), cautiousBlock) }
 
 // openSession returns a lease in a new session, or in an existing one that became idle in the meantime.
-func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLease, error) {
-	permits := c.permits(to.server())
+func (c *Client) openSession(ctx context.Context, r leaseRequest) (*sessionLease, error) {
+	permits := c.permits(r.to.server())
 	hasPermit := false
 	defer func() {
 		if hasPermit {
@@ -133,20 +133,20 @@ func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLe
 		}
 	}()
 	for ctx.Err() == nil {
-		s, conn, isNew := c.findCapacity(to, u, hasPermit)
+		s, conn, isNew := c.findCapacity(r.to, r.use, hasPermit)
 		switch {
 		case s != nil:
 			return s, nil
 		case isNew:
-			if err := c.logIn(ctx, conn); err != nil {
+			if err := c.logIn(ctx, conn, r.pass); err != nil {
 				return nil, err
 			}
-			if s, err := c.begin(ctx, conn, u); !errors.Is(err, errNoChannel) {
+			if s, err := c.begin(ctx, conn, r); !errors.Is(err, errNoChannel) {
 				return s, err
 			}
 			continue
 		case conn != nil:
-			if s, err := c.begin(ctx, conn, u); err == nil {
+			if s, err := c.begin(ctx, conn, r); err == nil {
 				return s, nil
 			}
 			continue // the connection is now full
@@ -194,9 +194,9 @@ func (c *Client) findCapacity(to account, u use, mayAdd bool) (s *sessionLease, 
 }
 
 // logIn opens a new connection.
-func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
+func (c *Client) logIn(ctx context.Context, conn *sharedConn, pass *hostgate.Pass) error {
 	defer close(conn.ready)
-	conn.counted = passOf(ctx).NewConn()
+	conn.counted = pass.NewConn()
 	began := time.Now()
 	err := panics.Call(ctx, func() (err error) {
 		conn.client, err = c.connect(ctx, conn.account)
@@ -213,9 +213,9 @@ func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
 
 // begin opens a new session on conn and returns a lease for it. The caller must already have counted the session in
 // conn.sessions.
-func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLease, error) {
+func (c *Client) begin(ctx context.Context, conn *sharedConn, r leaseRequest) (*sessionLease, error) {
 	s := &session{conn: conn}
-	opened := panics.Start(ctx, func() error { return c.openChannel(ctx, s) })
+	opened := panics.Start(ctx, func() error { return c.openChannel(ctx, s, r.pass) })
 	var err error
 	select {
 	case err = <-opened:
@@ -236,15 +236,15 @@ func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLe
 	g := c.groups[conn.account]
 	s.extra = g.count(func(other *session) bool { return other.conn == conn && !other.extra }) >= maxSessions
 	g.sessions = append(g.sessions, s)
-	return c.join(s, u), nil
+	return c.join(s, r.use), nil
 }
 
 // openChannel waits for the connection's login and opens a session on it. If the server rejects the channel, it adjusts
 // the host's fallback level. Some servers reject a second channel by closing the connection.
-func (c *Client) openChannel(ctx context.Context, s *session) error {
+func (c *Client) openChannel(ctx context.Context, s *session, pass *hostgate.Pass) error {
 	conn := s.conn
 	<-conn.ready
-	if conn.client == nil || !passOf(ctx).Use(conn.counted) {
+	if conn.client == nil || !pass.Use(conn.counted) {
 		return errLost
 	}
 	c.mu.Lock()
