@@ -24,8 +24,22 @@ const (
 // SQL because poolers reject these settings as startup parameters.
 const keepAlive = `SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 5`
 
-// connecting is the context key that marks a dial for a new connection.
-type connecting struct{}
+// purpose says why a connection is opened. It travels in the context because puddle passes nothing else to [lane.open],
+// and pgx nothing else to [dial].
+type purpose int
+
+const (
+	// forGrowth asks a lane for a spare connection.
+	forGrowth purpose = iota + 1
+	// forLogin allows a dial.
+	forLogin
+)
+
+type purposeKey struct{}
+
+func withPurpose(ctx context.Context, p purpose) context.Context {
+	return context.WithValue(ctx, purposeKey{}, p)
+}
 
 // endpoint is one address of a host, with the configuration that connects only to it.
 type endpoint struct {
@@ -69,7 +83,7 @@ func (c *Config) endpoints(ctx context.Context) (all []endpoint, err error) {
 // visit connects to the endpoints concurrently. It returns the primaries among them, and the errors of the others. It
 // calls answered for each primary, as soon as it is found.
 func (p *primary) visit(ctx context.Context, endpoints []endpoint, answered func()) ([]candidate, error) {
-	ctx = context.WithValue(ctx, connecting{}, true)
+	ctx = withPurpose(ctx, forLogin)
 	found := make([]candidate, len(endpoints))
 	errs := make([]error, len(endpoints))
 	panics.ForEach(ctx, len(endpoints), endpoints, func(i int, e endpoint) {
@@ -94,7 +108,7 @@ func (p *primary) visit(ctx context.Context, endpoints []endpoint, answered func
 // commit that is waiting for a synchronous standby makes the write visible, so a node could come to rely on a write
 // that is lost in a failover.
 func dial(ctx context.Context, network, address string) (net.Conn, error) {
-	if ctx.Value(connecting{}) == nil {
+	if ctx.Value(purposeKey{}) != forLogin {
 		return nil, errors.ErrUnsupported
 	}
 	return new(net.Dialer).DialContext(ctx, network, address)

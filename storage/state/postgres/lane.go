@@ -22,7 +22,8 @@ const (
 
 // connector opens and closes connections of type C.
 type connector[C any] struct {
-	connect    func(context.Context) (C, error)
+	// connect opens a connection. A spare one is optional, because it only adds capacity to the pool.
+	connect    func(ctx context.Context, spare bool) (C, error)
 	disconnect func(C)
 	// crowded reports whether the server is short of connections.
 	crowded func(context.Context, C) (bool, error)
@@ -45,13 +46,6 @@ type lane[C any] struct {
 	size, peak int
 }
 
-// spareKey is the context key that marks a connection attempt as optional, because it only adds capacity to the pool.
-type spareKey struct{}
-
-func asSpare(ctx context.Context) context.Context { return context.WithValue(ctx, spareKey{}, true) }
-
-func isSpare(ctx context.Context) bool { return ctx.Value(spareKey{}) != nil }
-
 // newLane returns a lane that opens at most limit connections. The caller must close it.
 func newLane[C any](c connector[C], limit int) (l *lane[C], err error) {
 	l = &lane[C]{connector: c, permits: make(chan struct{}, limit), wanted: make(chan struct{}, 1)}
@@ -72,8 +66,9 @@ func (l *lane[C]) close() {
 }
 
 func (l *lane[C]) open(ctx context.Context) (C, error) {
-	conn, err := l.connect(ctx)
-	if err != nil || !isSpare(ctx) {
+	spare := ctx.Value(purposeKey{}) == forGrowth
+	conn, err := l.connect(ctx, spare)
+	if err != nil || !spare {
 		return conn, err
 	}
 	crowded, err := l.crowded(ctx, conn)
@@ -203,7 +198,7 @@ func (l *lane[C]) resize(ctx context.Context) {
 
 // grow opens connections one at a time while requests are waiting.
 func (l *lane[C]) grow(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(asSpare(ctx), requestTimeout)
+	ctx, cancel := context.WithTimeout(withPurpose(ctx, forGrowth), requestTimeout)
 	defer cancel()
 	if err := retry.Sleep(ctx, growDelay); err != nil {
 		return err

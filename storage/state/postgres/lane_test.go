@@ -25,7 +25,7 @@ func serverFor(connections int64) *countingServer {
 
 func (s *countingServer) lane(t *testing.T) *lane[int] {
 	l, err := newLane(connector[int]{
-		connect: func(context.Context) (int, error) {
+		connect: func(context.Context, bool) (int, error) {
 			time.Sleep(5 * time.Millisecond)
 			s.logins.Add(1)
 			if s.used.Add(1) > s.allowed.Load() {

@@ -72,7 +72,7 @@ func (p *primary) current() server {
 }
 
 // connect chooses a server, and returns a new connection to it.
-func (p *primary) connect(ctx context.Context) (*pgconn.PgConn, error) {
+func (p *primary) connect(ctx context.Context, spare bool) (*pgconn.PgConn, error) {
 	before := p.current()
 	endpoints, lookupErr := p.cfg.endpoints(ctx)
 	var first []endpoint
@@ -95,7 +95,7 @@ func (p *primary) connect(ctx context.Context) (*pgconn.PgConn, error) {
 		found = append(found, more...)
 		err = errors.Join(err, moreErr, lookupErr)
 	}
-	best, err := p.choose(found, err, before, mayBeRunning && isSpare(ctx))
+	best, err := p.choose(found, err, before, mayBeRunning && spare)
 	for _, c := range found {
 		if c.conn != best.conn {
 			disconnect(c.conn)
@@ -163,7 +163,7 @@ func (p *primary) watch(ctx context.Context) {
 
 // recheck repeats the choice with a spare connection. It ignores errors, because requests report their own.
 func (p *primary) recheck(ctx context.Context) {
-	if conn, err := p.connect(asSpare(ctx)); err == nil {
+	if conn, err := p.connect(ctx, true); err == nil {
 		disconnect(conn)
 	}
 }
