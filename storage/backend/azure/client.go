@@ -137,6 +137,11 @@ func exchangeOf(ctx context.Context) *exchange { return ctx.Value(exchangeKey{})
 // A request is a function that makes a single SDK call.
 type request func(context.Context) error
 
+// run makes the SDK call. Only the context can carry x through the SDK to the policy that sends the request.
+func (x *exchange) run(ctx context.Context, do request) error {
+	return do(context.WithValue(ctx, exchangeKey{}, x))
+}
+
 // errorOf discards a call's result and returns its error.
 func errorOf[T any](_ T, err error) error { return err }
 
@@ -144,10 +149,10 @@ func errorOf[T any](_ T, err error) error { return err }
 // token or API version, the request had no effect and is resent with a corrected one.
 func attempt(ctx context.Context, op, name string, payload *objstore.Payload, do request) (http.Header, error) {
 	x := &exchange{payload: payload}
-	err := do(context.WithValue(ctx, exchangeKey{}, x))
+	err := x.run(ctx, do)
 	for x.repeat {
 		x = &exchange{payload: payload, correction: x.correction}
-		err = do(context.WithValue(ctx, exchangeKey{}, x))
+		err = x.run(ctx, do)
 	}
 	if err != nil {
 		kind, cause := x.classify(cmp.Or(context.Cause(ctx), err))

@@ -10,7 +10,6 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
-	"godwit/storage/backend/walk"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
@@ -54,7 +53,7 @@ const maxRefusals = 3
 // waits for one of those that it accepted.
 func (c *Client) borrow(ctx context.Context, to account) (on *conn, kept bool, err error) {
 	request := hostgate.Request{Host: to.gate}
-	if walk.IsAhead(ctx) {
+	if backend.IsPrefetch(ctx) {
 		request.Accepted = place.SchemeNamed(to.scheme).Connections
 		ctx = hostgate.WithClass(network.Optional(ctx), hostgate.Ahead)
 	}

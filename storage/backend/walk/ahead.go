@@ -97,15 +97,10 @@ const (
 	dropped
 )
 
-type aheadKey struct{}
-
-// IsAhead reports whether a [Tree.ReadDir] call is a prefetch. A failed prefetch is retried later.
-func IsAhead(ctx context.Context) bool { return ctx.Value(aheadKey{}) != nil }
-
 func newAhead(ctx context.Context, w *walker) *ahead {
 	concurrency := w.concurrency()
 	a := &ahead{concurrency: concurrency, limit: w.Limit, ended: make(chan *fetch, concurrency)}
-	a.ctx, a.cancel = context.WithCancel(context.WithValue(ctx, aheadKey{}, true))
+	a.ctx, a.cancel = context.WithCancel(backend.ForPrefetch(ctx))
 	a.read = func(ctx context.Context, f *folder, before func() error) error {
 		err := w.readOnce(ctx, f, w.wanted, before)
 		f.noLoop = err == nil && w.rulesOutLoop(ctx, f)

@@ -25,33 +25,46 @@ const (
 	PriorityBackground
 )
 
-type priorityKey struct{}
+// scope says when the requests of a context may be sent. It travels in the context because both fields are needed in
+// HTTP transports, below the SDKs of object stores. A derived context gets a changed copy.
+type scope struct {
+	priority Priority
+	// precondition may be nil.
+	precondition func() error
+}
+
+type scopeKey struct{}
+
+func scopeOf(ctx context.Context) scope {
+	s, _ := ctx.Value(scopeKey{}).(scope)
+	return s
+}
+
+func withScope(ctx context.Context, s scope) context.Context {
+	return context.WithValue(ctx, scopeKey{}, s)
+}
 
 // WithPriority returns a context whose requests to the state store have priority p.
 func WithPriority(ctx context.Context, p Priority) context.Context {
-	if PriorityOf(ctx) == p {
+	s := scopeOf(ctx)
+	if s.priority == p {
 		return ctx
 	}
-	return context.WithValue(ctx, priorityKey{}, p)
+	return withScope(ctx, scope{priority: p, precondition: s.precondition})
 }
 
 // PriorityOf returns the priority of ctx, or PriorityNormal if none was set.
-func PriorityOf(ctx context.Context) Priority {
-	p, _ := ctx.Value(priorityKey{}).(Priority)
-	return p
-}
-
-type preconditionKey struct{}
+func PriorityOf(ctx context.Context) Priority { return scopeOf(ctx).priority }
 
 // WithPrecondition returns a context whose writes are sent only while check returns nil. A store
 // that delays or repeats a write calls [CheckPrecondition] before each attempt.
 func WithPrecondition(ctx context.Context, check func() error) context.Context {
-	return context.WithValue(ctx, preconditionKey{}, check)
+	return withScope(ctx, scope{priority: PriorityOf(ctx), precondition: check})
 }
 
 // CheckPrecondition evaluates ctx's precondition. It returns nil if there is none.
 func CheckPrecondition(ctx context.Context) error {
-	if check, ok := ctx.Value(preconditionKey{}).(func() error); ok {
+	if check := scopeOf(ctx).precondition; check != nil {
 		return check()
 	}
 	return nil
