@@ -417,7 +417,8 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 	m.CancelWanted = false
 	m.clearAttention()
 	m.Overdue = false
-	if (p != PhaseCompleted || m.Skipped) && !m.keepsBytes(err) {
+	wroteFile := p == PhaseCompleted && !m.Skipped
+	if !wroteFile && !m.keepsBytes(err) {
 		m.addGarbage()
 	}
 	m.persist()

@@ -19,7 +19,8 @@ func (m *machine) announce() {
 }
 
 func (s *State) hasAnnouncements() bool {
-	return len(s.Spec.Notifications) > 0 || (s.Spec.Webhook != nil && s.Phase.Terminal())
+	webhookDue := s.Spec.Webhook != nil && s.Phase.Terminal()
+	return len(s.Spec.Notifications) > 0 || webhookDue
 }
 
 // WebhookTaskID returns the ID of the task that reports a finished transfer to its webhook. The ID is the same on every

@@ -134,10 +134,13 @@ func (m *machine) unpause(reasons ...PauseReason) {
 	}
 }
 
-// resolvable reports whether the transfer has a URL resolver and is not paused by a user or by its client exiting.
+// resolvable reports whether the transfer has a URL resolver and may use it.
 func (s *State) resolvable() bool {
-	return s.Spec.Resolver.URL != "" && !slices.Contains(s.Pauses, PauseApplication) && !s.held()
+	return s.Spec.Resolver.URL != "" && !s.awaitsResume()
 }
+
+// awaitsResume reports whether the transfer was paused by a user or by its client exiting.
+func (s *State) awaitsResume() bool { return slices.Contains(s.Pauses, PauseApplication) || s.held() }
 
 // WakeAt returns the time at which a paused transfer must next be woken, or the zero time if there is none.
 func (s *State) WakeAt() time.Time {

@@ -7,7 +7,8 @@ import (
 
 // skipSleep keeps time asleep from counting toward the retry period or the attention deadline; see package clock.
 func (m *machine) skipSleep() {
-	if m.Phase.Terminal() || (m.FailingSince.IsZero() && m.AttentionDeadline.IsZero()) {
+	hasTimeLimit := !m.FailingSince.IsZero() || !m.AttentionDeadline.IsZero()
+	if m.Phase.Terminal() || !hasTimeLimit {
 		return
 	}
 	missed := m.c.Gaps.Missed(m.Updated, cmp.Or(m.WakeAt(), m.NotBefore), m.c.Now)

@@ -31,8 +31,9 @@ func (m *machine) onStart() *errcode.Error {
 }
 
 func (m *machine) onPause(ev Pause) *errcode.Error {
+	savesList := ev.Unattended && !m.AwaitsContent()
 	switch {
-	case m.Phase == PhaseIdle && (!ev.Unattended || m.AwaitsContent()):
+	case m.Phase == PhaseIdle && !savesList:
 		// An idle transfer normally cannot be paused. The exception is an interrupted command, which saves the rest of
 		// its URL list as paused transfers without starting them.
 		return m.conflict("pause", "not started yet")
@@ -73,7 +74,8 @@ func (s *State) held() bool {
 // when the transfer is deleted.
 func (s *State) HasLeftovers() bool {
 	begun := s.MaybeBegun || s.Gen.Upload != UploadRef{} || s.Session.URL != ""
-	return len(s.Garbage) > 0 || (begun && s.Phase != PhaseCompleted)
+	abandoned := begun && s.Phase != PhaseCompleted
+	return len(s.Garbage) > 0 || abandoned
 }
 
 // addPause adds a pause reason and reports whether it is new.
@@ -153,7 +155,9 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 	// The move has copied the file but is still retrying the removal of its source, which may already have a temporary
 	// name. Fail the move instead of canceling it, so that the error mentions the leftover source and the move can be
 	// retried.
-	if m.Delivered && !m.Renames && !m.FailingSince.IsZero() && m.Err != nil {
+	removesSource := m.Delivered && !m.Renames
+	failing := !m.FailingSince.IsZero() && m.Err != nil
+	if removesSource && failing {
 		m.end(PhaseFailed, errSourceLeft(m.Err))
 		return nil
 	}
@@ -185,7 +189,8 @@ func (m *machine) onRetry(ev Retry) *errcode.Error {
 		m.SourcesTried = 0
 		m.Changes = 0
 		m.SessionsLost = 0
-		if m.Spec.Retries == 0 && m.Gen.Source != sourceReplaced && m.Err != nil && refusesParts(m.Err) {
+		partsRefused := m.Err != nil && refusesParts(m.Err)
+		if m.Spec.Retries == 0 && m.Gen.Source != sourceReplaced && partsRefused {
 			m.Failures = 1 // with no retries, the next attempt must decide whether to keep the partial data
 		}
 		m.retrySource()

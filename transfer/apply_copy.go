@@ -48,7 +48,8 @@ func (m *machine) openedWhole() bool {
 }
 
 func (m *machine) onSourceOpenFailed(err *errcode.Error) {
-	refused := err.Code == errcode.Range || (err.Status != 0 && err.Code.Class() == errcode.Permanent)
+	permanentStatus := err.Status != 0 && err.Code.Class() == errcode.Permanent
+	refused := err.Code == errcode.Range || permanentStatus
 	switch {
 	case refused && !m.openedWhole() && !m.Outlasts(err):
 		m.openSource(true) // some servers reject only range requests
@@ -77,7 +78,8 @@ func (m *machine) onSourceOpened(ev Opened) {
 	}
 	resumable := ev.Ranges && ev.Validator.Strong() && !m.openedWhole()
 	streamed := ev.Size == 0 || (ev.Size > 0 && resumable)
-	if ev.OpenOnce && ev.Spool != "" && 0 < ev.Size && ev.Size <= maxSpooledOnce {
+	fitsSpool := ev.Spool != "" && 0 < ev.Size && ev.Size <= maxSpooledOnce
+	if ev.OpenOnce && fitsSpool {
 		streamed = false // each stream and each retry of the upload would open the source again
 	}
 	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Resumable: streamed, Warning: ev.Warning}

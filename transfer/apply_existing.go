@@ -35,7 +35,8 @@ func (s *State) KeepsEqual() bool {
 // comparesFirst reports whether a download looks for an identical destination before it opens its source. A pipe always
 // does, because it cannot be compared after it was sent.
 func (s *State) comparesFirst() bool {
-	return s.Spec.ComparesExisting() && (s.Gen.Stored != "" || s.Spec.Piped())
+	mustCompareNow := s.Gen.Stored != "" || s.Spec.Piped()
+	return s.Spec.ComparesExisting() && mustCompareNow
 }
 
 func (m *machine) onKeptExamined(ev KeptExamined) {

@@ -132,14 +132,15 @@ func (m *machine) asksWhole() bool {
 // askedWhole reports whether the last request had no Range header.
 func (m *machine) askedWhole() bool {
 	last := len(m.History) - 1
-	return (last >= 0 && m.History[last].Whole) || !m.Spec.OnlyReads()
+	wasWhole := last >= 0 && m.History[last].Whole
+	return wasWhole || !m.Spec.OnlyReads()
 }
 
 // LoginRefused returns the time of the last request whose credentials were rejected by the server or a proxy. It
 // returns the zero time if there is none, or if that request is being retried without a Range header.
 func (s *State) LoginRefused() time.Time {
 	for i, a := range slices.Backward(s.History) {
-		if a.Err == nil || (a.Err.Code != errcode.Login && a.Err.Code != errcode.ProxyAuth && a.Err.Status != http.StatusUnauthorized) {
+		if a.Err == nil || !rejectsLogin(a.Err) {
 			continue
 		}
 		if i == len(s.History)-2 && !a.Whole && s.History[i+1].Whole {
@@ -148,6 +149,10 @@ func (s *State) LoginRefused() time.Time {
 		return a.Time
 	}
 	return time.Time{}
+}
+
+func rejectsLogin(err *errcode.Error) bool {
+	return err.Code == errcode.Login || err.Code == errcode.ProxyAuth || err.Status == http.StatusUnauthorized
 }
 
 // partRefused reports whether a failed range request should be retried without a Range header. Partial data is kept
@@ -163,11 +168,16 @@ func (m *machine) partRefused(err *errcode.Error) bool {
 	case err.Status < http.StatusBadRequest, slices.Contains(m.Spec.Recoverable, err.Status), m.intercepted(err):
 		return false
 	case m.Outlasts(err): // only once, because each attempt would otherwise be two requests
-		return m.wantOffset() > 0 && m.Outages == max(m.Spec.Retries, 1) && m.transferredBytes() <= m.HighWater
+		return m.Outages == max(m.Spec.Retries, 1) && m.resumesInVain()
 	case err.Code.Class() == errcode.Transient:
-		return m.wantOffset() > 0 && m.Failures >= max(m.Spec.Retries, 1) && m.transferredBytes() <= m.HighWater
+		return m.Failures >= max(m.Spec.Retries, 1) && m.resumesInVain()
 	}
 	return true
+}
+
+// resumesInVain reports whether the download asks for the rest of the file, and got no further than before.
+func (m *machine) resumesInVain() bool {
+	return m.wantOffset() > 0 && m.transferredBytes() <= m.HighWater
 }
 
 // refusesParts reports whether err means that the server responded to a range request but did not send the requested
@@ -199,7 +209,8 @@ func (m *machine) answeredWhole(ev *Opened) {
 		return
 	}
 	refused := m.Err.Status >= http.StatusBadRequest
-	if m.Err.Code == errcode.Range || (refused && (m.Err.Code.Class() == errcode.Permanent || !ev.Ranges)) {
+	causedByRange := m.Err.Code.Class() == errcode.Permanent || !ev.Ranges
+	if m.Err.Code == errcode.Range || (refused && causedByRange) {
 		ev.Ranges = false
 		m.fallBack(FallbackWhole, 0, m.Err)
 	}

@@ -84,7 +84,8 @@ func (m *machine) publish() {
 	m.Phase = PhaseCompleting
 	m.persist()
 	// Another program may have changed a local file since its bytes were hashed.
-	m.complete(m.Gen.Found || (m.Traits.ReadBack && m.hasAnyChecksum()))
+	verifiable := m.Traits.ReadBack && m.hasAnyChecksum()
+	m.complete(m.Gen.Found || verifiable)
 }
 
 // complete publishes the object. If check is true, the parts are verified first, which is also necessary if another
@@ -235,7 +236,8 @@ func (m *machine) restart(err *errcode.Error) {
 	if err.Code == errcode.WrongSize {
 		m.fallBack(FallbackWhole, 0, err)
 	}
-	if (err.Code == errcode.SourceChanged || err.Code == errcode.WrongSize) && m.hasPlan() {
+	changed := err.Code == errcode.SourceChanged || err.Code == errcode.WrongSize
+	if changed && m.hasPlan() {
 		m.onChanged(nil)
 		return
 	}

@@ -16,7 +16,10 @@ import (
 // Outlasts reports whether the transfer keeps retrying after err for its RetryFor period. It returns false if RetryFor
 // is not set.
 func (s *State) Outlasts(err *errcode.Error) bool {
-	return s.Spec.RetryFor > 0 && s.retryPolicy().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
+	if s.Spec.RetryFor <= 0 || !s.retryPolicy().Outlasts(err) {
+		return false
+	}
+	return !err.IsResponse() || !s.actsAgain()
 }
 
 // retryPolicy returns the transfer's retry policy. A transfer that has stored data counts as underway, because that
@@ -24,10 +27,15 @@ func (s *State) Outlasts(err *errcode.Error) bool {
 // before a manual retry, which may have changed the credentials.
 func (s *State) retryPolicy() errcode.RetryPolicy {
 	rule := s.Spec.RetryPolicy()
-	inMemory := s.Spec.Direction != request.Upload && s.Gen.Upload == (UploadRef{}) && !s.Delivered
+	inMemory := s.downloadLacksUpload() && !s.Delivered
 	hasCopied := s.Done() > 0 && !inMemory && s.SubmittedAt.IsZero()
 	rule.Underway = s.Submission().Delayed || !s.Spec.Start.IsZero() || hasCopied
 	return rule
+}
+
+// downloadLacksUpload reports whether the transfer is a download with no recorded upload for its partial data.
+func (s *State) downloadLacksUpload() bool {
+	return s.Spec.Direction != request.Upload && s.Gen.Upload == (UploadRef{})
 }
 
 // actsAgain reports whether repeating the request may repeat its side effects, as with a POST.
@@ -118,7 +126,8 @@ func (s *State) SharesProbes() bool { return s.Spec.RetryFor > 0 && len(s.Spec.M
 // given another transfer's error in a [HostAway] event instead of a [Granted] event, so that it need not contact the
 // unreachable host itself.
 func (s *State) TakesHostError(err *errcode.Error) bool {
-	waits := s.Phase == PhaseQueued || (s.Phase == PhaseCompleting && !s.Delivered)
+	publishes := s.Phase == PhaseCompleting && !s.Delivered
+	waits := s.Phase == PhaseQueued || publishes
 	return waits && s.Outlasts(err)
 }
 

@@ -126,7 +126,9 @@ func (m *machine) firstSourceLost() bool {
 // isUnprovenCopy reports whether ev would resume the download from a different source that cannot be verified to have
 // the same version, because there is no declared checksum and no comparable validator. Only the size is known to match.
 func (m *machine) isUnprovenCopy(ev *Opened) bool {
-	return ev.Offset > 0 && m.SourceIndex != m.Gen.Source && !m.Spec.HasChecksum() && !m.Gen.Validator.Comparable(ev.Validator)
+	resumesElsewhere := ev.Offset > 0 && m.SourceIndex != m.Gen.Source
+	verifiable := m.Spec.HasChecksum() || m.Gen.Validator.Comparable(ev.Validator)
+	return resumesElsewhere && !verifiable
 }
 
 // onUnprovenCopy handles a response from a mirror that cannot be verified to have the same version as the partial data.

@@ -31,7 +31,7 @@ func (m *machine) repin(ev BodyLost) {
 	// Count a restart only if it discards uploaded data or directly follows another. Otherwise, daily file system
 	// snapshots during a long outage would use up the restart limit.
 	n := len(m.History)
-	consecutive := n > 1 && m.History[n-2].Err != nil && m.History[n-2].Err.Code == errcode.SourceChanged
+	consecutive := n > 1 && m.History[n-2].Err.HasCode(errcode.SourceChanged)
 	if consecutive || m.Session.Bytes() > 0 {
 		m.Changes++
 	}

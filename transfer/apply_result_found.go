@@ -29,7 +29,9 @@ func (s *State) ResultTokens() Tokens {
 func (t Tokens) Contain(token string) bool {
 	suffix, own := strings.CutPrefix(token, t.nonce+".")
 	number, err := strconv.Atoi(suffix)
-	return own && err == nil && (token == t.current || number > t.after)
+	numbered := own && err == nil
+	recent := token == t.current || number > t.after
+	return numbered && recent
 }
 
 // onResultFound completes a download whose result was already published by an attempt that did not record its success.

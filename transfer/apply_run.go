@@ -18,7 +18,7 @@ func (m *machine) onRecovered(ev Recovered) {
 		m.recordEnd(ev.LostAt, NodeDied)
 	}
 	underway := !m.Phase.Terminal() && m.Phase != PhaseIdle && !m.Delivered
-	if underway && m.Gen.Upload == (UploadRef{}) && !m.uploads() {
+	if underway && m.downloadLacksUpload() {
 		m.MaybeBegun = true
 	}
 	// Mark the transfer as delayed if it is being paused. A failover alone does not count as a delay.
@@ -190,7 +190,7 @@ func (m *machine) onOpened(ev Opened) {
 	}
 	m.Response = ev.Response
 	m.recordAttempt(ev.Response.StatusCode, nil)
-	if m.Err != nil && m.Err.Code == errcode.Offline && m.Spec.RetryFor == 0 {
+	if m.Err.HasCode(errcode.Offline) && m.Spec.RetryFor == 0 {
 		m.Outages = 0 // with long retry, keep the count: the store may still be down
 	}
 	m.answeredWhole(&ev)
@@ -202,10 +202,12 @@ func (m *machine) onOpened(ev Opened) {
 		m.end(PhaseFailed, err)
 		return
 	}
+	startsAfresh := m.Gen.Upload == (UploadRef{}) && ev.Offset == 0
+	otherSize := ev.Size >= 0 && ev.Size != m.Gen.Plan.Size
 	switch {
-	case !m.hasPlan() || (m.Gen.Upload == (UploadRef{}) && ev.Offset == 0):
+	case !m.hasPlan() || startsAfresh:
 		m.newGeneration(ev)
-	case !m.Gen.Validator.Same(ev.Validator) || (ev.Size >= 0 && ev.Size != m.Gen.Plan.Size):
+	case !m.Gen.Validator.Same(ev.Validator) || otherSize:
 		m.onOtherContent(ev)
 	case m.isUnprovenCopy(&ev):
 		m.onUnprovenCopy()
@@ -220,7 +222,9 @@ func (m *machine) checkPage(ev *Opened) *errcode.Error {
 	newPage := ev.Response.Page() && !m.Response.Page()
 	// The Content-Type may be wrong, so accept a response of the expected size if it has the same version or a checksum
 	// will verify it.
-	isFile := ev.Size >= 0 && ev.Size == m.Gen.Plan.Size && (m.Spec.HasChecksum() || m.Gen.Validator.Same(ev.Validator))
+	sameSize := ev.Size >= 0 && ev.Size == m.Gen.Plan.Size
+	verifiable := m.Spec.HasChecksum() || m.Gen.Validator.Same(ev.Validator)
+	isFile := sameSize && verifiable
 	// Use the best available estimate of the file's size. The part plan alone is not enough, because it is discarded
 	// when a download cannot resume.
 	fileSize := max(m.Gen.Plan.Size, m.Response.FileSize(), m.HighWater)
@@ -260,7 +264,8 @@ func (m *machine) onSameContent(ev Opened) {
 		if m.Gen.Source == sourceReplaced {
 			m.Gen.Source = m.SourceIndex
 		}
-		if (ev.Offset > 0 && !ev.Validator.Strong()) || m.Gen.Source != m.SourceIndex {
+		resumesUnchecked := ev.Offset > 0 && !ev.Validator.Strong()
+		if resumesUnchecked || m.Gen.Source != m.SourceIndex {
 			m.Gen.Mixed = true // the version cannot be verified
 		}
 		if ev.Offset == 0 {
@@ -286,7 +291,8 @@ func (m *machine) onSameContent(ev Opened) {
 func (m *machine) onOtherContent(ev Opened) {
 	replaced := m.Gen.Source == sourceReplaced
 	mirror := !replaced && m.SourceIndex != m.Gen.Source
-	otherCopy := m.Gen.Validator.Change(ev.Validator) == errcode.OtherCopy && (ev.Size < 0 || ev.Size == m.Gen.Plan.Size)
+	mayHaveSameSize := ev.Size < 0 || ev.Size == m.Gen.Plan.Size
+	otherCopy := m.Gen.Validator.Change(ev.Validator) == errcode.OtherCopy && mayHaveSameSize
 	switch {
 	case m.mayJoin(&ev) && (mirror || replaced || otherCopy):
 		// Different sources can have different validators for the same content. Combining their
@@ -317,7 +323,7 @@ func (m *machine) mayJoin(ev *Opened) bool {
 
 func (m *machine) checkDeclaredSize(size int64) *errcode.Error {
 	switch {
-	case m.Spec.Size < 0 || size < 0 || size == m.Spec.Size:
+	case !content.SizesDiffer(m.Spec.Size, size):
 		return m.Spec.CheckMaxSize(size)
 	case size > m.Spec.Size:
 		return errcode.Errorf(errcode.SizeExceeded, "size mismatch: source has %d bytes, expected %d", size, m.Spec.Size)
@@ -442,7 +448,8 @@ func (m *machine) fetchOrBegin() {
 }
 
 func (m *machine) onBegun(ev Begun) {
-	if !m.Phase.Terminal() && (!m.hasPlan() || m.Gen.Upload != (UploadRef{})) {
+	needsUpload := m.hasPlan() && m.Gen.Upload == (UploadRef{})
+	if !m.Phase.Terminal() && !needsUpload {
 		// The transfer does not need the newly created upload right now, so ignore it. A later Begin will find it
 		// again.
 		return
@@ -463,7 +470,8 @@ func (m *machine) onBegun(ev Begun) {
 		return
 	}
 	m.Gen.Upload = ev.Upload
-	if !m.Traits.Derivable || m.Gen.Plan.Size < 0 || m.Gen.Plan.Size > maxRefetch {
+	mayBeLarge := m.Gen.Plan.Size < 0 || m.Gen.Plan.Size > maxRefetch
+	if !m.Traits.Derivable || mayBeLarge {
 		m.persist()
 	}
 	if m.Gen.Plan.Size == 0 {
@@ -600,7 +608,8 @@ func (m *machine) checkpointDue() bool {
 	if m.c.Now.Sub(m.Persisted) >= interval {
 		return true
 	}
-	return (m.HashesOnTheFly() || m.Traits.InOrder) && unrecorded >= maxRefetch
+	needsRecord := m.HashesOnTheFly() || m.Traits.InOrder
+	return needsRecord && unrecorded >= maxRefetch
 }
 
 func (m *machine) onEnded(ev Ended) {

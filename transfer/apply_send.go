@@ -59,8 +59,9 @@ func (m *machine) sendNext() {
 		s.PartSize = m.Spec.PresignedPartSize()
 	}
 	m.noteExposure()
+	wantsDigest := len(m.Digests()) > 0 || m.Spec.Outgoing.DigestHeaders
 	switch {
-	case m.SHA256 == "" && (len(m.Digests()) > 0 || m.Spec.Outgoing.DigestHeaders):
+	case m.SHA256 == "" && wantsDigest:
 		m.do(Digest{})
 	case s.Protocol == "":
 		m.do(Probe{})
@@ -176,7 +177,8 @@ func (m *machine) onSessionFound(ev SessionFound) {
 		m.Session.Expires = ev.Expires
 	}
 	size := m.Spec.ContentSize()
-	if ev.Offset == 0 && m.Spec.Outgoing.RepeatUnsafe && (m.Session.Exposed || m.closedOnServer()) {
+	mayBeProcessed := m.Session.Exposed || m.closedOnServer()
+	if ev.Offset == 0 && m.Spec.Outgoing.RepeatUnsafe && mayBeProcessed {
 		m.MaybeDuplicate = true
 	}
 	switch {
@@ -223,7 +225,8 @@ func (m *machine) onConfirmed(ev Confirmed) {
 		interval = sendCheckpoint
 	}
 	due := m.c.Now.Sub(m.Persisted) >= interval
-	if due || m.closedOnServer() || (!m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded) {
+	farBehind := !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded
+	if due || m.closedOnServer() || farBehind {
 		m.persist()
 	}
 }
@@ -277,7 +280,8 @@ func (m *machine) onSendFailed(ev SendFailed) {
 		m.MaybeDuplicate = true
 	}
 	m.noteExposure()
-	asks := (m.Session.Protocol.HasSession() && m.Session.URL != "") || m.Session.Protocol == outgoing.ProtocolRange
+	inSession := m.Session.Protocol.HasSession() && m.Session.URL != ""
+	asks := inSession || m.Session.Protocol == outgoing.ProtocolRange
 	switch {
 	case m.maybeExecuted():
 		m.end(PhaseFailed, m.maybeDuplicate(ev.Err))
@@ -291,7 +295,9 @@ func (m *machine) onSendFailed(ev SendFailed) {
 	default:
 		m.onSourceFailed(ev.Err)
 	}
-	if ev.Sent && !ev.Unknown && !m.Session.Protocol.Resumes() && !m.Phase.Terminal() {
+	sentInVain := ev.Sent && !ev.Unknown
+	startsOver := !m.Session.Protocol.Resumes() && !m.Phase.Terminal()
+	if sentInVain && startsOver {
 		m.Restarts++
 	}
 }

@@ -25,7 +25,8 @@ func (s *State) Submission() evidence.Submission {
 // replacing it.
 func (s *State) MayBeDelayed() bool {
 	order := s.Submission()
-	return order.Delayed || (!s.Spec.ParentScheduled && order.MayBeDelayed(s.Spec.RetryFor))
+	mayBecomeDelayed := !s.Spec.ParentScheduled && order.MayBeDelayed(s.Spec.RetryFor)
+	return order.Delayed || mayBecomeDelayed
 }
 
 // onRepeated updates an unfinished transfer's submission time when its command is rerun. It does not clear Delayed,

@@ -11,7 +11,8 @@ import (
 )
 
 func (m *machine) onUpdate(ev Update) *errcode.Error {
-	if m.Purging || (m.endedForGood() && !ev.onlyJoins()) {
+	tooLate := m.endedForGood() && !ev.onlyJoins()
+	if m.Purging || tooLate {
 		return m.conflict("change", "already finished")
 	}
 	if ev.changesRequest() && m.active() {
@@ -73,7 +74,7 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 }
 
 // endedForGood reports whether the transfer is finished and cannot be retried.
-func (m *machine) endedForGood() bool { return m.Phase.Terminal() && m.Phase != PhaseFailed }
+func (s *State) endedForGood() bool { return s.Phase.Terminal() && s.Phase != PhaseFailed }
 
 // canTakeNameFrom reports whether a new URL may also rename the file. Partial data is stored under the present name.
 func (m *machine) canTakeNameFrom(url *string) bool {
@@ -101,7 +102,8 @@ func (m *machine) onRenew(ev Renew) {
 // applies only to a failed transfer, so that attaching a command to a background transfer does not make it give up
 // sooner.
 func (s *State) TakesRetryForOf(repeated *request.Spec) bool {
-	takes := s.Phase == PhaseFailed || (!s.Phase.Terminal() && repeated.RetryFor != 0)
+	extends := !s.Phase.Terminal() && repeated.RetryFor != 0
+	takes := s.Phase == PhaseFailed || extends
 	return takes && !s.Purging && repeated.RetryFor != s.Spec.RetryFor
 }
 
@@ -203,7 +205,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 		return m.conflict("replace", "replacement is not supported for streaming uploads; cancel the transfer and create a new one")
 	case spec.Direction != m.Spec.Direction:
 		return m.conflict("replace", "direction cannot be changed")
-	case (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging:
+	case m.endedForGood() || m.Purging:
 		return m.conflict("replace", "already finished")
 	case !spec.Destination.Account.SameServer(m.Spec.Destination.Account):
 		return m.conflict("replace", "destination is on a different server")
@@ -255,7 +257,8 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
 	}
 	m.takeOverFrom(&old, CompareRequests(&old, &spec))
-	if !m.sameBeginning(&old, &spec) || (m.Gen.ServerSide && !m.allowsServerSide()) {
+	losesServerSide := m.Gen.ServerSide && !m.allowsServerSide()
+	if !m.sameBeginning(&old, &spec) || losesServerSide {
 		m.forgetDelivery()
 		m.dropGeneration()
 	}

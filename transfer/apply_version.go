@@ -8,10 +8,11 @@ import (
 // validators do not conflict. A response that starts at byte 0 must include a validator, because its request was not
 // conditional. A file server must also report the size, which is needed to detect a truncated file.
 func (m *machine) provesVersion(ev Opened) bool {
+	lostSize := ev.Size < 0 && m.Gen.Plan.Size >= 0
 	switch {
 	case ev.Offset > 0:
 		return true
-	case ev.Size < 0 && m.Gen.Plan.Size >= 0 && m.SourceScheme().ReadsUnchecked():
+	case lostSize && m.SourceScheme().ReadsUnchecked():
 		return false
 	}
 	return ev.Validator.Strong() || m.Spec.HasChecksum() || m.Gen.Ledger.Bytes() == 0
@@ -82,7 +83,8 @@ func (s *State) encodingWarning() *errcode.Error {
 // warnOfIncomplete records a warning that the content may be incomplete, unless there is a declared checksum or size to
 // verify it against. warning may be nil.
 func (m *machine) warnOfIncomplete(warning *errcode.Error) {
-	if m.Gen.Warning == nil && !m.Spec.HasChecksum() && m.Spec.Size < 0 {
+	verifiable := m.Spec.HasChecksum() || m.Spec.Size >= 0
+	if m.Gen.Warning == nil && !verifiable {
 		m.Gen.Warning = warning
 	}
 }

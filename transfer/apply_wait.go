@@ -15,15 +15,17 @@ func (s *State) Waits() bool { return s.Phase == PhasePaused && s.WaitReason != 
 
 // IsStopped reports whether the transfer is paused and will not resume automatically.
 func (s *State) IsStopped() bool {
-	return s.Phase == PhasePaused && (!s.Waits() || slices.Contains(s.Pauses, PauseApplication))
+	resumesAutomatically := s.Waits() && !slices.Contains(s.Pauses, PauseApplication)
+	return s.Phase == PhasePaused && !resumesAutomatically
 }
 
 // interruptible returns an error if a running transfer cannot be paused.
 func (m *machine) interruptible() *errcode.Error {
+	isGet := m.Spec.Method == "" || m.Spec.Method == "GET"
 	switch {
 	case m.uploads() && m.running() && m.maybeExecuted():
 		return m.conflict("pause", "request is not idempotent")
-	case !m.uploads() && m.Spec.Method != "" && m.Spec.Method != "GET":
+	case !m.uploads() && !isGet:
 		return m.conflict("pause", "only GET requests can be resumed")
 	}
 	return nil

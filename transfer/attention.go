@@ -29,14 +29,15 @@ func (s *State) Attention() *errcode.Error {
 // Problem is like [State.Attention] but returns nil for a transfer that is merely paused, interrupted or not started.
 // List filters use it, because a script that resumes or cancels everything that needs attention must not undo a pause.
 func (s *State) Problem() *errcode.Error {
+	needsRepair := s.Phase == PhasePaused && slices.Contains(s.Pauses, PauseRecoverableError)
 	switch {
 	case s.Phase.Terminal() && !s.Acknowledged.IsZero():
 		return nil
 	case s.Phase == PhaseCompleted:
 		return s.AttentionWarning()
-	case s.Overdue && s.Err != nil && !slices.Contains(s.Pauses, PauseApplication) && !s.held():
+	case s.Overdue && s.Err != nil && !s.awaitsResume():
 		return s.waitError()
-	case s.Phase != PhaseFailed && (s.Phase != PhasePaused || !slices.Contains(s.Pauses, PauseRecoverableError)):
+	case s.Phase != PhaseFailed && !needsRepair:
 		return nil
 	case s.Err == nil || s.Err.Code == "":
 		return errcode.Errorf(errcode.Internal, "transfer stopped for an unknown reason")

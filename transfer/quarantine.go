@@ -93,8 +93,13 @@ func (m *machine) handleAndTrackCrashes(ev Event) *errcode.Error {
 	}
 	wasActive := m.active()
 	err := m.handle(ev)
+	if m.Suspicion.Deaths == 0 {
+		return err
+	}
 	// An attempt that finishes, even with an error, did not crash its node.
-	if m.Suspicion.Deaths > 0 && (m.transferredBytes() > m.Suspicion.Bytes || (wasActive && !m.active())) {
+	progressed := m.transferredBytes() > m.Suspicion.Bytes
+	finished := wasActive && !m.active()
+	if progressed || finished {
 		m.clearSuspicion()
 	}
 	return err
@@ -112,7 +117,7 @@ func (m *machine) countDeath(died bool) {
 		s.Bytes = max(s.Bytes, m.transferredBytes())
 	}
 	s.OnTrial = false
-	if died && m.failedWith(errcode.Quarantined) {
+	if died && m.FailedWith(errcode.Quarantined) {
 		// The node died while this transfer was already quarantined, so skip the transfer's cleanup. It could crash
 		// nodes just as the transfer did, which would be worse than leaving data behind.
 		m.Garbage = nil
@@ -148,7 +153,7 @@ func (m *machine) quarantine(err *errcode.Error) {
 		return
 	}
 	// A download may have created a partial object without saving its ID, so arrange to search for one.
-	m.MaybeBegun = m.MaybeBegun || (!m.uploads() && m.Gen.Upload == (UploadRef{}))
+	m.MaybeBegun = m.MaybeBegun || m.downloadLacksUpload()
 	// Cap the crash count, so that a transfer that the user retries gets a full series of isolated runs again.
 	m.Suspicion.Deaths = min(m.Suspicion.Deaths, suspectAfter)
 	m.Suspicion.OnTrial = false

@@ -34,13 +34,14 @@ func (s *State) AsEarlier(later *request.Spec) *current.Earlier {
 		e.Opened = e.Pinned || (s.readsOneVersion() && s.hasPlan())
 		e.Opening = s.IsOpening()
 	}
-	if !e.SameSource && sameUser && s.Spec.Source.Host() != "" && later.Source.Host() != "" {
+	onServers := s.Spec.Source.Host() != "" && later.Source.Host() != ""
+	if !e.SameSource && sameUser && onServers {
 		moved := *later
 		moved.Source.Place = place.Of(strings.Replace(later.Source.URL(), serverOf(later), serverOf(&s.Spec), 1))
 		e.SamePath = SameSource(s.Spec, &moved)
 	}
 	// A retry would keep the old policy for an existing file, and fail again.
-	foundFile := s.failedWith(errcode.DestExists)
+	foundFile := s.FailedWith(errcode.DestExists)
 	if foundFile && later.Direction == request.Upload && later.HasDerivedID() && s.Spec.KeepIdentical != later.KeepIdentical {
 		e.Conflict = current.OtherOptions
 	}
@@ -91,7 +92,8 @@ func (s *State) isPinned() bool {
 	if s.Spec.Direction == request.Upload {
 		return !s.Spec.Source.Scheme().HasHost()
 	}
-	reads := s.IsRunning() || (s.held() && s.HasAllBytes())
+	awaitsPublishing := s.held() && s.HasAllBytes()
+	reads := s.IsRunning() || awaitsPublishing
 	return reads && s.Spec.Source.Scheme().IsLocal() && !s.Gen.Validator.Empty()
 }
 
@@ -112,12 +114,14 @@ func (s *State) mustFinish() bool {
 	if !s.IsRunning() {
 		return false
 	}
-	progresses := !s.Stalled && (s.Spec.RemoveSource || s.Spec.IgnoreSize)
+	sourceMayChange := s.Spec.RemoveSource || s.Spec.IgnoreSize
+	progresses := !s.Stalled && sourceMayChange
 	out := &s.Spec.Outgoing
 	isOneRequest := s.Session.Protocol == outgoing.ProtocolPut || s.Session.Protocol == outgoing.ProtocolPost
 	idempotent := s.Spec.Method == http.MethodPut || s.Spec.Method == http.MethodDelete
 	mayRepeat := idempotent || out.IdempotencyKey != "" || out.RepeatUnsafe
-	return progresses || (isOneRequest && !mayRepeat)
+	mayDuplicate := isOneRequest && !mayRepeat
+	return progresses || mayDuplicate
 }
 
 // WakeEvent returns the command that makes the transfer run for a repeated request, or nil if there is none. A request
@@ -129,14 +133,15 @@ func (s *State) WakeEvent() Event {
 		return Start{}
 	case s.Phase == PhasePaused && s.WaitReason == "", usedUpRetries:
 		return Resume{}
-	case s.Phase == PhaseFailed && !s.failedWith(errcode.MaybeDuplicate):
+	case s.Phase == PhaseFailed && !s.FailedWith(errcode.MaybeDuplicate):
 		return Retry{}
 	}
 	return nil
 }
 
-func (s *State) failedWith(code errcode.Code) bool {
-	return s.Phase == PhaseFailed && s.Err != nil && s.Err.Code == code
+// FailedWith reports whether the transfer failed with the given code.
+func (s *State) FailedWith(code errcode.Code) bool {
+	return s.Phase == PhaseFailed && s.Err.HasCode(code)
 }
 
 // MayTakeOptions reports whether an unfinished or failed transfer may adopt the options of a repeated request. A failed
@@ -146,7 +151,7 @@ func (s *State) MayTakeOptions() bool {
 		return true
 	}
 	if s.Phase == PhaseFailed {
-		return s.Done() > 0 && !s.failedWith(errcode.MaybeDuplicate)
+		return s.Done() > 0 && !s.FailedWith(errcode.MaybeDuplicate)
 	}
 	return !s.IsRunning()
 }
@@ -161,6 +166,6 @@ func (s *State) IsObsoleteAfter(next *State) bool {
 	sendsSame := s.Session.Protocol == "" && !modified.IsZero() && modified.Equal(next.Spec.Outgoing.SourcePin.Modified)
 	awaited := s.Spec.CompletionGroup != "" || s.Spec.OfApplication()
 	// The server may have executed the request, or a move may have renamed its source.
-	leftTraces := s.failedWith(errcode.MaybeDuplicate) || s.failedWith(errcode.NotRemoved)
+	leftTraces := s.FailedWith(errcode.MaybeDuplicate) || s.FailedWith(errcode.NotRemoved)
 	return (s.WritesFile() || sendsSame) && !awaited && !leftTraces
 }

@@ -34,7 +34,9 @@ func (s *State) ExpectResult(there current.Destination) { s.Gen.Stored = there.E
 // Remembered is like [State.Result], but returns nil unless the transfer completed and its result can be compared with
 // the source. That is not possible for a download that kept an existing file without querying the source.
 func (s *State) Remembered() *current.Remembered {
-	unasked := s.Spec.Direction != request.Upload && s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty())
+	compared := s.Gen.Stored != "" && !s.Gen.Validator.Empty()
+	keptExisting := s.Spec.Direction != request.Upload && s.Skipped
+	unasked := keptExisting && !compared
 	if s.Phase != PhaseCompleted || unasked {
 		return nil
 	}
@@ -60,7 +62,8 @@ func (s *State) Result() *current.Remembered {
 		r.Checksums = append(r.Checksums, content.CRC64Checksum(s.CRC64))
 	}
 	r.Checksums = append(r.Checksums, s.Spec.Checksums()...)
-	if s.SHA256 != "" && s.Spec.SHA256 == "" && !s.Skipped {
+	computed := s.SHA256 != "" && s.Spec.SHA256 == ""
+	if computed && !s.Skipped {
 		r.Checksums = append(r.Checksums, content.Checksum{Algorithm: "sha256", Digits: s.SHA256})
 	}
 	return r

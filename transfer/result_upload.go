@@ -17,7 +17,8 @@ import (
 // WritesFile reports whether an upload stores its content at [State.SendURL]. For any other upload, such as a POST or a
 // tus session, the only result is that the server accepted it.
 func (s *State) WritesFile() bool {
-	return s.Spec.Destination.Scheme().ServesFiles() || (s.Session.Protocol.AppendsName() && outgoing.Idempotent(s.Spec.Method))
+	puts := s.Session.Protocol.AppendsName() && outgoing.Idempotent(s.Spec.Method)
+	return s.Spec.Destination.Scheme().ServesFiles() || puts
 }
 
 // MayWriteFile is like [State.WritesFile] but also returns true for an upload that has not chosen its protocol yet and
@@ -84,7 +85,7 @@ func PinnedSource(spec *request.Spec) current.Source {
 // sources at their current versions. If the upload may already have reached the server, only size and modification time
 // are compared, because a chmod alone changes a file's ETag.
 func (s *State) SendsOtherVersion(now *request.Spec) bool {
-	ignoresTags := s.failedWith(errcode.MaybeDuplicate)
+	ignoresTags := s.FailedWith(errcode.MaybeDuplicate)
 	return !slices.EqualFunc(s.Spec.Content(), now.Content(), func(a, b request.Segment) bool {
 		sameSizeAndTime := a.Pin.Size == b.Pin.Size && a.Pin.Modified.Equal(b.Pin.Modified)
 		sameTag := ignoresTags || a.Pin.ETag == b.Pin.ETag

@@ -62,7 +62,8 @@ func SameRequest(a, b *request.Spec) bool {
 // over. match is the result of comparing the two.
 func (m *machine) takeOverFrom(old *request.Spec, match place.Match) {
 	spec := &m.Spec
-	lostChecksum := m.Gen.Mixed && old.HasChecksum() && !spec.HasChecksum()
+	dropsChecksum := old.HasChecksum() && !spec.HasChecksum()
+	lostChecksum := m.Gen.Mixed && dropsChecksum
 	switch {
 	case match == place.SameFile && !lostChecksum:
 		if m.Traits.ReadBack && !sameURLAndHeaders(old, spec) { // a token or cookie may select the file after all

@@ -18,7 +18,8 @@ func (s *State) SourceOpened() bool {
 // explainLoss adds context to an error that reports that piped input was lost, or that a file disappeared from a file
 // server after an earlier attempt opened it. It returns other errors unchanged.
 func (s *State) explainLoss(err *errcode.Error) *errcode.Error {
-	if err.Code == errcode.InputLost && s.Err != nil && s.Err.Code != errcode.InputLost {
+	hasOtherCause := s.Err != nil && s.Err.Code != errcode.InputLost
+	if err.Code == errcode.InputLost && hasOtherCause {
 		return errcode.Errorf(err.Code, "%s (previous attempt: %s)", err.Message, errcode.WithoutAdvice(s.Err.Message))
 	}
 	if err.Code != errcode.SourceMissing || !s.Spec.Source.Scheme().ReadsUnchecked() || !s.SourceOpened() {

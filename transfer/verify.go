@@ -105,7 +105,8 @@ func (s *State) outcome() string {
 // ExpectedCRC64 returns the expected CRC-64/NVME of the data sent in a server-to-server copy, if known. It was either
 // computed while verifying the declared digest or reported by the source server.
 func (s *State) ExpectedCRC64() (sum content.Checksum, known bool) {
-	if s.HasCRC64 && (s.Spec.HasChecksum() || s.Gen.ServerChecksum.Algorithm != content.CRC64) {
+	prefersServer := !s.Spec.HasChecksum() && s.Gen.ServerChecksum.Algorithm == content.CRC64
+	if s.HasCRC64 && !prefersServer {
 		return content.CRC64Checksum(s.CRC64), true
 	}
 	return s.Gen.ServerChecksum, s.Gen.ServerChecksum.Algorithm == content.CRC64

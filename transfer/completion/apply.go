@@ -151,12 +151,13 @@ func (m *machine) onSetDeadline(deadline time.Time) {
 }
 
 func (m *machine) onDelete(force bool) *errcode.Error {
+	mustBeEmpty := m.Phase == PhaseOpen && !force
 	switch {
 	case len(m.Adopting) > 0:
 		return m.refuse(errcode.State, "delete", "a retry of the group is still in progress; wait for it to finish")
-	case m.Phase == PhaseOpen && m.MembersUnread && !force:
+	case mustBeEmpty && m.MembersUnread:
 		return m.refuse(errcode.Overloaded, "delete", "members are still being loaded; try again")
-	case m.Phase == PhaseOpen && len(m.Members) > 0 && !force:
+	case mustBeEmpty && len(m.Members) > 0:
 		return m.refuse(errcode.State, "delete", "group is not empty; enable it and wait for it to finish")
 	case m.Phase == PhaseOpen, m.Phase.Ended():
 		m.do(Remove{})

@@ -8,7 +8,7 @@ const canceledRun = "canceled"
 
 // WasCanceled reports whether a user canceled the group before its outcome was decided.
 func (s *State) WasCanceled() bool {
-	return s.missedPolicy() && s.Err != nil && s.Err.Code == errcode.TaskCanceled
+	return s.missedPolicy() && s.Err.HasCode(errcode.TaskCanceled)
 }
 
 // onCancel marks the group as failed without evaluating its policy. It sets HasRetry and leaves Unsuccessful empty, so

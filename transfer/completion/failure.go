@@ -12,7 +12,8 @@ import (
 const maxUnsuccessful = 100
 
 func checkWebhookOnFailure(s Spec) *errcode.Error {
-	if s.WebhookOnFailure && (s.Task == nil || s.Task.Kind != task.Webhook) {
+	hasWebhook := s.Task != nil && s.Task.Kind == task.Webhook
+	if s.WebhookOnFailure && !hasWebhook {
 		return errcode.Invalid(errcode.Field, "webhook_on_failure", "failure events require a webhook")
 	}
 	return nil

@@ -16,7 +16,8 @@ func (m *machine) undecided() bool {
 // membersMatter reports whether changes to the members can still affect the group, which is true until its outcome is
 // decided.
 func (m *machine) membersMatter() bool {
-	return m.Phase == PhaseOpen || (m.Phase == PhaseEnabled && m.memory.decision == nil)
+	awaitsDecision := m.Phase == PhaseEnabled && m.memory.decision == nil
+	return m.Phase == PhaseOpen || awaitsDecision
 }
 
 func (m *machine) ended() int { return m.Completed + m.Failed + m.Canceled }
@@ -195,7 +196,8 @@ func (m *machine) onAdopted(id string) {
 // enableAdopted enables a retry group once it has taken over all its members. It also waits until separately stored
 // members have been loaded, because the saved state of an enabled group must list every member in Members.
 func (m *machine) enableAdopted() {
-	if m.Phase == PhaseOpen && len(m.Adopting) > 0 && len(m.memory.adopting) == 0 && !m.MembersUnread {
+	adoptedAll := len(m.Adopting) > 0 && len(m.memory.adopting) == 0
+	if m.Phase == PhaseOpen && adoptedAll && !m.MembersUnread {
 		m.enable()
 	}
 }

@@ -11,7 +11,8 @@ import (
 // met and, unless the policy is Quorum, all members completed.
 func (m *machine) notifications() []Effect {
 	err := m.memory.decision.err
-	success := err == nil && (m.Spec.Policy == Quorum || m.Completed == len(m.Members))
+	enoughCompleted := m.Spec.Policy == Quorum || m.Completed == len(m.Members)
+	success := err == nil && enoughCompleted
 	notice := request.Notice{
 		ID:        m.Spec.ID,
 		Status:    string(m.outcome()),

@@ -64,7 +64,7 @@ func (s *State) whyNoRetry(current Current, lost []string) string {
 	switch {
 	case s.Phase.Undecided(): // TRIGGERED is allowed, because a task may retry its own group
 		return "group has not finished yet"
-	case s.missedPolicy() && s.Err != nil && s.Err.Code == errcode.Members:
+	case s.missedPolicy() && s.Err.HasCode(errcode.Members):
 		return "a retry cannot restore lost members" + startOver
 	case s.missedPolicy() && members < required:
 		return "not enough members to reach the quorum" + startOver
@@ -99,7 +99,7 @@ func (s *State) outdatedMembers(current Current) (outdated []string) {
 	for _, id := range s.failedMembers(current) {
 		t := current[id]
 		isPinned := t.Spec.Direction == request.Upload && !t.Spec.BetweenServers()
-		if isPinned && t.Phase == transfer.PhaseFailed && t.Err != nil && t.Err.Code == errcode.SourceChanged {
+		if isPinned && t.FailedWith(errcode.SourceChanged) {
 			outdated = append(outdated, fmt.Sprintf("the source of member %s (%s) has changed", namespace.Plain(id), t.Spec.ShortName()))
 		}
 	}
@@ -139,7 +139,8 @@ func (s *State) failedMembers(current Current) (failed []string) {
 			continue
 		}
 		moved := t.Spec.CompletionGroup != "" && t.Spec.CompletionGroup != s.Spec.ID
-		if t.Phase == transfer.PhaseFailed || (s.HadFailed(id, t) && !moved) {
+		retried := s.HadFailed(id, t) && !moved
+		if t.Phase == transfer.PhaseFailed || retried {
 			failed = append(failed, id)
 		}
 	}

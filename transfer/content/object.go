@@ -73,7 +73,8 @@ var bucketClasses = []string{"", "STANDARD", "REGIONAL", "MULTI_REGIONAL", "EXPR
 // used.
 func (o *Object) Inherited(d Distance) Attributes {
 	a := o.Attributes
-	if d > WithinServer || (d == WithinServer && slices.Contains(bucketClasses, a.Class)) {
+	isBucketDefault := d == WithinServer && slices.Contains(bucketClasses, a.Class)
+	if d > WithinServer || isBucketDefault {
 		a.Class = ""
 	}
 	if d > WithinBucket {
@@ -87,8 +88,10 @@ func (o *Object) Inherited(d Distance) Attributes {
 // KeepsAll reports whether a new object with the inherited attributes is guaranteed to preserve all of o's properties.
 func (o *Object) KeepsAll(d Distance) bool {
 	encrypted := o.Key != "" || o.Encryption != ""
-	keepsTags := o.Hidden == 0 && (len(o.Tags) == 0 || !o.MayDropTags)
-	return keepsTags && (d == WithinBucket || (d == WithinServer && !encrypted))
+	losesTags := len(o.Tags) > 0 && o.MayDropTags
+	keepsTags := o.Hidden == 0 && !losesTags
+	keepsEncryption := d == WithinBucket || (d == WithinServer && !encrypted)
+	return keepsTags && keepsEncryption
 }
 
 // Unwritable lists the object's properties that godwit cannot set on a new object in the same kind of store.
@@ -107,7 +110,10 @@ func (o *Object) MissingIn(other *Object, user textproto.MIMEHeader) []string {
 	otherMetadata := false
 	for name, value := range o.userMetadata() {
 		kept, found := other.Metadata.User[name]
-		otherMetadata = otherMetadata || (user.Values("X-Amz-Meta-"+name) == nil && (!found || kept != value))
+		lost := !found || kept != value
+		if lost && user.Values("X-Amz-Meta-"+name) == nil {
+			otherMetadata = true
+		}
 	}
 	otherTags := o.Hidden == HiddenTags && other.Hidden != HiddenTags
 	for key, value := range o.Tags {
@@ -120,7 +126,8 @@ func (o *Object) MissingIn(other *Object, user textproto.MIMEHeader) []string {
 	}
 	var n names
 	n.add(o.BlobType != other.BlobType && o.BlobType != "", "its type ("+o.BlobType+")")
-	n.add(otherTags && other.Hidden != UnknownTags && !other.NoTags && user.Values("X-Amz-Tagging") == nil, "its tags")
+	showsTags := other.Hidden != UnknownTags && !other.NoTags
+	n.add(otherTags && showsTags && user.Values("X-Amz-Tagging") == nil, "its tags")
 	n.add(otherMetadata, "its metadata")
 	n.add(o.CustomTime != "" && o.CustomTime != other.CustomTime, "its custom time")
 	for _, h := range [][3]string{

@@ -66,7 +66,8 @@ func (v Validator) Same(w Validator) bool {
 func (v Validator) Contradicts(w Validator) bool {
 	otherEncoding := v.Encoding != w.Encoding && !v.Empty() && !w.Empty()
 	tagged := v.ETag != "" && w.ETag != ""
-	weak := tagged && (!strongTag(v.ETag) || !strongTag(w.ETag))
+	strong := strongTag(v.ETag) && strongTag(w.ETag)
+	weak := tagged && !strong
 	return v.OtherResource(w) || otherEncoding || (weak && v.otherDate(w))
 }
 

@@ -63,7 +63,7 @@ func (v *Version) Compare(o *Version) Match {
 		return Unequal
 	case v.Kind == Link:
 		return equalIf(v.ETag == o.ETag)
-	case v.Size >= 0 && o.Size >= 0 && v.Size != o.Size:
+	case SizesDiffer(v.Size, o.Size):
 		return Unequal
 	case v.ETag != "" && o.ETag != "":
 		return equalIf(v.ETag == o.ETag)
@@ -74,6 +74,9 @@ func (v *Version) Compare(o *Version) Match {
 	}
 	return equalIf(v.SameTime(o))
 }
+
+// SizesDiffer reports whether two sizes are known and unequal.
+func SizesDiffer(a, b int64) bool { return min(a, b) >= 0 && a != b }
 
 // Same reports whether two versions are equal and both have enough metadata for a reliable comparison.
 func (v *Version) Same(o *Version) bool {
@@ -90,9 +93,16 @@ func (v *Version) EqualAfterRename(o *Version) bool {
 	return kept.Compare(o) != Unequal
 }
 
+// IsRegular reports whether v, which may be nil, is a regular file.
+func (v *Version) IsRegular() bool { return v != nil && v.Kind == Regular }
+
 // Comparable reports whether v has enough metadata to detect changes: a size, and either an ETag or a precise modification time.
 func (v *Version) Comparable() bool {
-	return v.Kind != Regular || (v.Size >= 0 && (v.ETag != "" || v.hasPreciseTime()))
+	if v.Kind != Regular {
+		return true
+	}
+	hasTagOrTime := v.ETag != "" || v.hasPreciseTime()
+	return v.Size >= 0 && hasTagOrTime
 }
 
 // SameTime reports whether the modification times are equal when truncated to the lower of the two precisions. It returns false

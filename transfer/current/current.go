@@ -147,12 +147,14 @@ const (
 // asks for the source and for digests only when the status depends on them.
 func Compare(source *Source, destination Destination, remembered *Remembered, policy Policy) Status {
 	trustsHidden := policy.TrustHidden || policy.Strictness == Lenient
+	written := remembered != nil && !remembered.Adopted
+	trusted := remembered != nil && trustsHidden
 	switch {
 	case destination.Missing:
 		return Different
-	case destination.Hidden && (remembered == nil || !trustsHidden):
+	case destination.Hidden && !trusted:
 		return Unproven
-	case !policy.Adopt && (remembered == nil || remembered.Adopted):
+	case !policy.Adopt && !written:
 		return Unproven
 	case remembered == nil:
 		return adopt(source, destination, policy)
@@ -236,7 +238,8 @@ func (s *Source) isUndated(now time.Time) bool {
 
 // hasOnlySizeAndTime reports whether the source is on a file server that has no entity tags.
 func (s *Source) hasOnlySizeAndTime() bool {
-	return s.Validator.ETag == "" && (place.SchemeOf(s.Requested).ServesFiles() || s.Validator.FromFileServer())
+	onFileServer := place.SchemeOf(s.Requested).ServesFiles() || s.Validator.FromFileServer()
+	return s.Validator.ETag == "" && onFileServer
 }
 
 // worthReading reports whether reading the source could still prove it unchanged, that is, whether its name, size and
@@ -252,7 +255,8 @@ func worthReading(copied, source *Source) bool {
 	sameSize := source.Size < 0 || source.Size == copied.Size
 	// If the copied version is unknown, accept any date, unless the source is on a file server, which may delete a file
 	// once it is read.
-	sameDate := modified.Equal(copied.Validator.Modified()) || (copied.Validator.Empty() && !source.hasOnlySizeAndTime())
+	acceptsAnyDate := copied.Validator.Empty() && !source.hasOnlySizeAndTime()
+	sameDate := modified.Equal(copied.Validator.Modified()) || acceptsAnyDate
 	return sameSize && sameDate && !differ(copied.Requested, source.Requested)
 }
 

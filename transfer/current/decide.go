@@ -314,7 +314,9 @@ func decideByID(r Request, f Facts) Decision {
 // mayReportMove reports whether a completed move may be the result of this request. It is reported only once. After
 // that, a repeated request fails because the source is gone, as it does with mv.
 func mayReportMove(r Request, last *Earlier) bool {
-	return last.SameRequest && (r.Named || (!r.Detached && !last.Reported))
+	unreported := !r.Detached && !last.Reported
+	mayReport := r.Named || unreported
+	return last.SameRequest && mayReport
 }
 
 // decideUnfinished decides about a transfer that still has to deliver its file.
@@ -357,20 +359,22 @@ func mayTakeOver(r Request, last *Earlier) bool {
 func decideVersion(r Request, f Facts) Decision {
 	last := f.Last
 	restarts := r.Start && !last.Pinned
+	wantsNewer := restarts && r.IfNewer
+	mustKeep := last.MustFinish || r.Named
 	switch {
-	case restarts && r.IfNewer && last.Resumable:
+	case wantsNewer && last.Resumable:
 		return do(Interrupt)
 	case f.Progress == NotAsked:
 		return do(CompareProgress)
 	case f.Progress == Changed && restarts:
 		return do(Interrupt)
-	case f.Progress == Changed && last.Pinned && (last.MustFinish || r.Named):
+	case f.Progress == Changed && last.Pinned && mustKeep:
 		return refuse(SourceChanged)
 	case f.Progress == Changed && last.Pinned:
 		return do(Supersede)
 	// Nothing shows whether the transfer has the current version. If it started over, a job that is submitted regularly
 	// might never finish.
-	case f.Progress != Same && restarts && r.IfNewer && !r.Detached:
+	case f.Progress != Same && wantsNewer && !r.Detached:
 		return do(Await)
 	}
 	return Decision{}

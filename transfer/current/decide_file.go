@@ -53,7 +53,8 @@ func decideMove(r Request, f Facts) Decision {
 
 // decideSkip saves a transfer that would skip the file anyway.
 func decideSkip(f Facts) Decision {
-	if last := f.Last; last != nil && last.Phase == Completed && last.SameRequest && !f.File.WrongSize {
+	repeatsCompleted := f.Last != nil && f.Last.Phase == Completed && f.Last.SameRequest
+	if repeatsCompleted && !f.File.WrongSize {
 		return do(Keep)
 	}
 	return do(Create)
@@ -109,8 +110,10 @@ func decidePartial(r Request, f Facts) Decision {
 func decideByVersion(r Request, f Facts) Decision {
 	file := f.File
 	updates := r.IfExists == Update && file.Origin == Own
+	updatedInThisRun := updates && file.OfThisRun
+	replaces := updates || r.IfExists == Overwrite
 	switch {
-	case r.HasEffects && updates && file.OfThisRun:
+	case r.HasEffects && updatedInThisRun:
 		return do(Keep)
 	case r.HasEffects && file.Origin == Own && r.IfExists != Overwrite:
 		return refuse(AlreadySent)
@@ -121,14 +124,14 @@ func decideByVersion(r Request, f Facts) Decision {
 	case f.Result == Same:
 		return do(Keep)
 	// The transfer asks again, so that it waits for the source as a first download would.
-	case f.Result == Unavailable && (updates || r.IfExists == Overwrite):
+	case f.Result == Unavailable && replaces:
 		d := replace(r)
 		d.Recheck = true
 		return d
 	// A list of links that expire or work only once must be able to resume.
-	case updates && file.OfThisRun && f.Result != Changed:
+	case updatedInThisRun && f.Result != Changed:
 		return do(Keep)
-	case updates, r.IfExists == Overwrite:
+	case replaces:
 	case f.Result == Refused, f.Result == Unavailable:
 		return refuse(SourceFailed)
 	}

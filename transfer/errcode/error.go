@@ -54,10 +54,14 @@ func (e *Error) Text() string {
 // exposed by the API or is needed to decide whether to keep retrying during an outage.
 func (e *Error) Attribute(op string) {
 	e.Op = op
-	if !e.Reason.ConcernsLogin() && e.Reason != Unproved && e.Reason != NoRoute && !e.Reason.Public() {
+	ofOutage := e.Reason.ConcernsLogin() || e.Reason == Unproved || e.Reason == NoRoute
+	if !ofOutage && !e.Reason.Public() {
 		e.Reason = ""
 	}
 }
+
+// HasCode reports whether e, which may be nil, has the given code. Unlike [Has], it ignores the cause.
+func (e *Error) HasCode(code Code) bool { return e != nil && e.Code == code }
 
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }

@@ -71,7 +71,9 @@ func (p RetryPolicy) Next(s Streak, now time.Time, random float64) (Step, time.D
 	// Check the elapsed time as well as the retry count. With an extended retry period the delays are shorter, so a job
 	// exhausts its retries before it would otherwise have failed. Conversely, a job that takes turns with others makes
 	// fewer attempts and may never exhaust them.
-	if (quick && away < LaterPause) || (s.Err.Code.Retryable() && away < usualTime(p.Retries)) {
+	hasRetries := quick && away < LaterPause
+	hasTime := s.Err.Code.Retryable() && away < usualTime(p.Retries)
+	if hasRetries || hasTime {
 		return TryAgain, delay
 	}
 	return KeepWaiting, delay
@@ -99,7 +101,11 @@ func LongestPause(away time.Duration) time.Duration {
 // than that of an outage has another cause, which sleep does not remove, but another network may.
 func EndsOnWaking(retryAt, now time.Time, newNetwork bool) bool {
 	rest := retryAt.Round(0).Sub(now)
-	return !retryAt.IsZero() && (rest <= LaterPause || (newNetwork && rest <= WastePause))
+	longest := LaterPause
+	if newNetwork {
+		longest = WastePause
+	}
+	return !retryAt.IsZero() && rest <= longest
 }
 
 // usualTime returns the expected total delay for the given number of retries with the regular backoff.
@@ -115,14 +121,17 @@ func (p RetryPolicy) Outlasts(err *Error) bool {
 	if err.Reason == MaybeLapsed && !p.Underway {
 		return false
 	}
-	return p.For != 0 && (err.IsOutage() || (p.Interceptable && err.MayBePortal()))
+	intercepted := p.Interceptable && err.MayBePortal()
+	mayEnd := err.IsOutage() || intercepted
+	return p.For != 0 && mayEnd
 }
 
 // Accepts reports whether a new job should be accepted despite err, and retried for the period p.For. It returns false
 // for expired credentials, because the user is still present and can log in again. A clock is usually corrected
 // without a user.
 func (p RetryPolicy) Accepts(err *Error) bool {
-	return p.Outlasts(err) && (!err.Reason.ConcernsLogin() || err.Reason == WrongClock)
+	userCanFix := err.Reason.ConcernsLogin() && err.Reason != WrongClock
+	return p.Outlasts(err) && !userCanFix
 }
 
 // IsOutage reports whether the error could be caused by a network failure, a captive portal, an unavailable server, a

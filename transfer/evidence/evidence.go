@@ -92,7 +92,8 @@ func (f *File) Add(sum content.Checksum, origin Origin) {
 	// Some S3 servers report an all-zero ETag for every object without a known checksum. Treating that as a checksum
 	// would make any two such objects of the same size equal, and a sync would skip a file that differs. See "tags of
 	// zeros" in TestJudge.
-	if sum.Algorithm == "" || (origin == Tag && strings.Trim(digits, "0") == "") {
+	zeroTag := origin == Tag && strings.Trim(digits, "0") == ""
+	if sum.Algorithm == "" || zeroTag {
 		return
 	}
 	f.Sums = append(slices.Clone(f.Sums), Sum{Checksum: sum, Origin: origin})

@@ -91,7 +91,10 @@ func (o Submission) YieldsByClock(modified time.Time, offset time.Duration, now 
 	// server's. Skip that second check if the server's clock is ahead, as it may be east of UTC: a client's timestamp
 	// then looks the same as one that the server assigned a few hours earlier.
 	ambiguous := offset > 0 && offset < content.MaxAhead
-	return o.Delayed && (sinceOrder(modified.Add(-offset)) || (!ambiguous && sinceOrder(modified)))
+	byServer := sinceOrder(modified.Add(-offset))
+	byClient := !ambiguous && sinceOrder(modified)
+	mayBeNewer := byServer || byClient
+	return o.Delayed && mayBeNewer
 }
 
 // YieldsUnzoned is like [Submission.Yields], but for a timestamp whose time zone is unknown. Such a timestamp is

@@ -97,7 +97,7 @@ func (q *Question) haveSameTime() bool {
 
 // compareSizes returns Different if both sizes are known and differ. Equal sizes are inconclusive.
 func compareSizes(q *Question) Step {
-	if q.Source.Size >= 0 && q.Copy.Size >= 0 && q.Source.Size != q.Copy.Size {
+	if content.SizesDiffer(q.Source.Size, q.Copy.Size) {
 		return Step{Result: Different}
 	}
 	return Step{}
@@ -235,7 +235,8 @@ func readBothFiles(q *Question) Step {
 	}
 	var unread []*File
 	for _, f := range q.files() {
-		if _, known := f.computed(algorithm); !known || (q.Need >= Bytes && !f.Read) {
+		needsBytes := q.Need >= Bytes && !f.Read
+		if _, known := f.computed(algorithm); !known || needsBytes {
 			unread = append(unread, f)
 		}
 	}

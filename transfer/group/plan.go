@@ -79,7 +79,8 @@ func (p *planner) fill(order []*entry) {
 }
 
 func (p *planner) runnable(e *entry) bool {
-	return e.Status == Waiting || e.Status == Running || (e.Status == Delayed && !e.NotBefore.After(p.now))
+	due := e.Status == Delayed && !e.NotBefore.After(p.now)
+	return e.Status == Waiting || e.Status == Running || due
 }
 
 // holdsPosition reports whether e blocks the members behind it even though it is not running.

@@ -295,7 +295,8 @@ func (l *Learner) floor() float64 {
 
 func (l *Learner) onTooManyConnections(e Event) {
 	accepted := e.InUse - 1
-	if accepted < 1 || (l.ceiling > 0 && accepted >= l.ceiling) {
+	withinCeiling := l.ceiling <= 0 || accepted < l.ceiling
+	if accepted < 1 || !withinCeiling {
 		return
 	}
 	if l.progressed || l.hold == 0 {

@@ -85,7 +85,8 @@ func (s *Session) Leftovers(abort string) (urls []string) {
 	if s.URL != "" {
 		urls = append(urls, s.URL)
 	}
-	if abort != "" && (s.Protocol == "" || s.PartSize > 0) {
+	removed := s.Protocol != "" && s.PartSize <= 0
+	if abort != "" && !removed {
 		urls = append(urls, abort)
 	}
 	if s.Concatenate {

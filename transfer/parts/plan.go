@@ -103,8 +103,9 @@ func leastPart(size int64, maxParts int) int64 {
 // if the store has a minimum part size, since each part then costs a request. It also returns false if the content fits
 // in one part, or if the parts would be under 1 MiB, where the overhead outweighs the benefit.
 func isFine(size int64, l Limits) bool {
-	return l.MinPart <= 1 && l.PreferredPart >= 2*mebibyte &&
-		size > l.PreferredPart && size/fineParts < l.PreferredPart
+	allowsFine := l.MinPart <= 1 && l.PreferredPart >= 2*mebibyte
+	hasFewParts := size > l.PreferredPart && size/fineParts < l.PreferredPart
+	return allowsFine && hasFewParts
 }
 
 func chosenPart(need, minPart, maxPart int64, l Limits) int64 {

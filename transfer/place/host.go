@@ -133,7 +133,10 @@ func lookupProfile() *idna.Profile {
 
 // validLabel accepts underscores, which RFC 1123 forbids but private names use.
 func validLabel(label string) bool {
-	if label == "" || len(label) > maxLabel || label[0] == '-' || label[len(label)-1] == '-' {
+	if label == "" || len(label) > maxLabel {
+		return false
+	}
+	if label[0] == '-' || label[len(label)-1] == '-' {
 		return false
 	}
 	return chars.Only(label, "-_") && label == strings.ToLower(label)
@@ -184,7 +187,7 @@ func parseIPv4(host string) (netip.Addr, bool) {
 func ipv4Number(s string) (uint64, bool) {
 	base := 10
 	switch {
-	case len(s) >= 2 && s[0] == '0' && (s[1] == 'x' || s[1] == 'X'):
+	case strings.HasPrefix(s, "0x"), strings.HasPrefix(s, "0X"):
 		s = s[2:]
 		base = 16
 	case len(s) >= 2 && s[0] == '0':

@@ -114,5 +114,6 @@ func KeepsCredentials(from, to string) bool {
 	if errA != nil || errB != nil || a.host != b.host {
 		return false
 	}
-	return a.scheme == b.scheme || (b.scheme.TLS && b.scheme.Name == a.scheme.Name+"s")
+	addsTLS := b.scheme.TLS && b.scheme.Name == a.scheme.Name+"s"
+	return a.scheme == b.scheme || addsTLS
 }

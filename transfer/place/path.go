@@ -38,11 +38,15 @@ func cleanPath(raw, field string) (string, *errcode.Error) {
 			return "", errcode.Invalid(errcode.PathInvalid, field, "path component %.80q %s", name, why)
 		}
 	}
-	if clean != "/" && (strings.HasSuffix(raw, "/") || strings.HasSuffix(raw, "/.")) {
+	namesFolder := strings.HasSuffix(raw, "/") || strings.HasSuffix(raw, "/.")
+	if clean != "/" && namesFolder {
 		clean += "/"
 	}
 	return clean, nil
 }
+
+// IsName reports whether a path component names a file or folder: it is not empty, "." or "..".
+func IsName(component string) bool { return component != "" && component != "." && component != ".." }
 
 func separator(r rune) bool { return r == '/' || r == '\\' }
 

@@ -31,7 +31,8 @@ const DefaultRevision = "main"
 
 // IsCommit reports whether a revision is the full hash of a commit, in Git's SHA-1 or SHA-256 format.
 func IsCommit(revision string) bool {
-	return (len(revision) == 40 || len(revision) == 64) && strings.Trim(revision, "0123456789abcdef") == ""
+	hasHashLength := len(revision) == 40 || len(revision) == 64
+	return hasHashLength && strings.Trim(revision, "0123456789abcdef") == ""
 }
 
 // repoTypes are the types of repositories, the default first.
@@ -82,7 +83,7 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 // in a slash.
 func plainElements(path string) bool {
 	return path == "" || !slices.ContainsFunc(strings.Split(strings.TrimSuffix(path, "/"), "/"), func(name string) bool {
-		return name == "" || name == "." || name == ".."
+		return !IsName(name)
 	})
 }
 

@@ -66,7 +66,11 @@ func (e End) AtSite(site string) End {
 // from the list a to the list b. It returns false if either list has no entry for e's scheme.
 func (e End) MovesBetween(a, b string) bool {
 	s := e.Scheme()
-	if !s.HasBuckets() || e.Account.HasOwnServer() || s.SiteIn(a) == "" || s.SiteIn(b) == "" {
+	usesSite := s.HasBuckets() && !e.Account.HasOwnServer()
+	if !usesSite {
+		return false
+	}
+	if s.SiteIn(a) == "" || s.SiteIn(b) == "" {
 		return false
 	}
 	return s.ServerIn(a) != s.ServerIn(b)

@@ -177,8 +177,9 @@ func validBucket(b string) bool {
 	if len(b) < 3 || len(b) > 63 || !chars.Only(b, "._-") {
 		return false
 	}
-	if !chars.Only(b[:1]+b[len(b)-1:], "") || strings.Contains(b, "..") ||
-		strings.Contains(b, ".-") || strings.Contains(b, "-.") {
+	validEnds := chars.Only(b[:1]+b[len(b)-1:], "")
+	badDot := strings.Contains(b, "..") || strings.Contains(b, ".-") || strings.Contains(b, "-.")
+	if !validEnds || badDot {
 		return false
 	}
 	_, err := netip.ParseAddr(b)

@@ -14,7 +14,8 @@ func RefuseSignature(text, field string) *errcode.Error {
 	before, signed := place.CutSignature(text)
 	_, path, short := Cut(before)
 	inRemote := short && !strings.Contains(path, "://") // a header may have a URL as its value
-	if !signed || !(inRemote || place.SchemeOf(before).HasBuckets()) {
+	refusesSignature := inRemote || place.SchemeOf(before).HasBuckets()
+	if !signed || !refusesSignature {
 		return nil
 	}
 	return errcode.Invalid(errcode.Key, field, "name contains the query string of a SAS or presigned URL; "+

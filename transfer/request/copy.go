@@ -40,7 +40,8 @@ func (s *Spec) BetweenServers() bool {
 func TwoUsersNote(s *Spec) string {
 	from := s.Source
 	to := s.Destination
-	if !s.BetweenServers() || (from.UserKey() == to.UserKey() && from.Account.Remote == to.Account.Remote) {
+	sameLogin := from.UserKey() == to.UserKey() && from.Account.Remote == to.Account.Remote
+	if !s.BetweenServers() || sameLogin {
 		return ""
 	}
 	return "; if the two accounts on this server do not share files, " +

@@ -29,7 +29,9 @@ func (s *Spec) KeptEncoding() string {
 	}
 	url := s.Destination.URL()
 	from := place.FileName(s.Source.URL())
-	isUnclear := url != "" && path.Ext(url) == "" && path.Ext(from) == "" && from != place.FileName(url)
+	renamed := url != "" && from != place.FileName(url)
+	lacksExtensions := path.Ext(url) == "" && path.Ext(from) == ""
+	isUnclear := renamed && lacksExtensions
 	if isUnclear || s.HasChecksum() {
 		return content.AnyEncoding
 	}

@@ -15,7 +15,8 @@ import (
 func checkFileServer(s *Spec) *errcode.Error {
 	scheme := s.Server().Scheme()
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()
-	if !onlyLogin && s.Server().Network.Key != "" && s.Server().Network.Certificate == "" {
+	lacksCertificate := s.Server().Network.Key != "" && s.Server().Network.Certificate == ""
+	if !onlyLogin && lacksCertificate {
 		return errcode.Invalid(errcode.Network, "network", "private key requires a certificate (--cert), except for sftp:// URLs")
 	}
 	if !scheme.ServesFiles() {
@@ -25,7 +26,8 @@ func checkFileServer(s *Spec) *errcode.Error {
 	if s.Direction == Upload {
 		method = http.MethodPut
 	}
-	if (s.Method != "" && s.Method != method) || s.HasBody() {
+	otherMethod := s.Method != "" && s.Method != method
+	if otherMethod || s.HasBody() {
 		return errcode.Invalid(errcode.Method, "method", "method and body apply only to http:// and https:// URLs")
 	}
 	headers := s.Server().Headers

@@ -2,9 +2,7 @@ package request
 
 import (
 	"strconv"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
@@ -80,7 +78,7 @@ func normalizeNotification(n Notification) (Notification, *errcode.Error) {
 }
 
 func checkText(text, field string) *errcode.Error {
-	if len(text) > maxText || !utf8.ValidString(text) || strings.ContainsFunc(text, chars.Unprintable) {
+	if len(text) > maxText || !chars.Plain(text) {
 		return errcode.Invalid(errcode.Template, field, "notification text must be a single line of at most %d bytes", maxText)
 	}
 	_, err := ExpandTemplate(text, field, Notice{}.values())

@@ -31,5 +31,6 @@ func (s *Spec) interceptable(e, other *place.End) bool {
 	if scheme.HasBuckets() && !other.Scheme().OverHTTP() {
 		scheme = place.SchemeOf(cmp.Or(e.Account.S3.Endpoint, scheme.ServerIn(s.Site)))
 	}
-	return scheme.OverHTTP() && (e.Network.InsecureTLS || !scheme.TLS)
+	authenticated := scheme.TLS && !e.Network.InsecureTLS
+	return scheme.OverHTTP() && !authenticated
 }

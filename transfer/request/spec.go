@@ -351,7 +351,8 @@ func (s *Spec) Refreshes() bool {
 // KeepsByChecksum reports whether a download accepts an existing file that has the declared checksums.
 func (s *Spec) KeepsByChecksum() bool {
 	copies := s.Direction == Download && !s.Stream && !s.RemoveSource
-	return copies && s.KeepIdentical && s.IfExists == IfExistsFail && s.HasChecksum()
+	keepsIdentical := s.KeepIdentical && s.IfExists == IfExistsFail
+	return copies && keepsIdentical && s.HasChecksum()
 }
 
 // OnlyReads reports whether a download's request is safe to repeat just to compare the response.
@@ -417,7 +418,8 @@ type Fingerprint struct {
 // ShortName returns the file name that identifies the transfer in messages.
 func (s *Spec) ShortName() string {
 	end := s.Destination
-	if s.Direction == Upload && s.Source.URL() != "" && !s.Outgoing.Spooled {
+	namesSource := s.Source.URL() != "" && !s.Outgoing.Spooled
+	if s.Direction == Upload && namesSource {
 		end = s.Source
 	}
 	return path.Base(end.Path())

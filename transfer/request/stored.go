@@ -11,7 +11,8 @@ import (
 func fetchIntoStore(s *Spec) *errcode.Error {
 	to := s.Destination.Scheme()
 	writesParts := to.HasBuckets() || (s.Stream && to.IsLocal())
-	if s.Direction != Upload || !s.Source.Scheme().IsStore() || !writesParts {
+	uploadsFromStore := s.Direction == Upload && s.Source.Scheme().IsStore()
+	if !uploadsFromStore || !writesParts {
 		return nil
 	}
 	if err := checkInPlace(s); err != nil {

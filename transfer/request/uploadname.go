@@ -15,7 +15,7 @@ func checkName(s *Spec) *errcode.Error {
 	name := s.Outgoing.Name
 	scheme := s.Destination.Scheme()
 	folder, _, _ := strings.Cut(s.Destination.URL(), "?")
-	odd := func(segment string) bool { return segment == "" || segment == "." || segment == ".." }
+	odd := func(segment string) bool { return !place.IsName(segment) }
 	switch {
 	case name == "":
 	case !strings.HasSuffix(folder, "/"):

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"golang.org/x/net/http/httpguts"
 
@@ -256,7 +255,7 @@ func CheckLabels(labels map[string]string) *errcode.Error {
 				"label key must be 1 to %d letters, digits, dots, slashes, hyphens or underscores", maxLabelKey)
 		}
 		value := labels[key]
-		if len(value) > maxLabelValue || !utf8.ValidString(value) || strings.ContainsFunc(value, chars.Unprintable) {
+		if len(value) > maxLabelValue || !chars.Plain(value) {
 			return errcode.Invalid(errcode.Label, "labels",
 				"value of label %s exceeds %d bytes or contains a control character", key, maxLabelValue)
 		}

@@ -2,7 +2,6 @@ package request
 
 import (
 	"strings"
-	"unicode/utf8"
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
@@ -97,7 +96,7 @@ func (p *FormPart) normalize(f *Form, number int) *errcode.Error {
 }
 
 func validPartName(name string) bool {
-	return len(name) <= maxPartName && utf8.ValidString(name) && !strings.ContainsFunc(name, chars.Unprintable)
+	return len(name) <= maxPartName && chars.Plain(name)
 }
 
 // normalizeHeaders rejects headers that the form sets itself or that are not allowed in any request.

@@ -102,11 +102,13 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 	form := len(o.Form.Parts) > 0
 	if s.Method == "" {
 		s.Method = http.MethodPut
-		if o.Protocol == outgoing.ProtocolPost || (form && o.Protocol == outgoing.ProtocolAuto) {
+		defaultsToPost := form && o.Protocol == outgoing.ProtocolAuto
+		if o.Protocol == outgoing.ProtocolPost || defaultsToPost {
 			s.Method = http.MethodPost
 		}
 	}
 	method := strings.ToUpper(s.Method)
+	detectable := !form && method == http.MethodPut
 	switch {
 	case method == http.MethodGet:
 		return errcode.Invalid(errcode.Method, "method", "method GET cannot be used for an upload")
@@ -114,7 +116,7 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Method, "method", "protocol put cannot be used with method POST; use protocol post or auto")
 	case form && o.Protocol.Resumes():
 		return errcode.Invalid(errcode.Form, "upload.protocol", "form uploads require protocol put, post or auto (--protocol)")
-	case o.Protocol == outgoing.ProtocolAuto && (form || method != http.MethodPut):
+	case o.Protocol == outgoing.ProtocolAuto && !detectable:
 		o.Protocol = outgoing.ProtocolPost
 		if outgoing.Idempotent(method) {
 			o.Protocol = outgoing.ProtocolPut
@@ -202,8 +204,9 @@ func normalizePresigned(s *Spec) *errcode.Error {
 		urls = append(urls, &p.PartURLs[i])
 	}
 	for i, url := range urls {
-		if i >= 1 && i <= 2 && *url == "" {
-			continue // AbortURL and ObjectURL are optional
+		optional := i == 1 || i == 2 // AbortURL and ObjectURL
+		if optional && *url == "" {
+			continue
 		}
 		normal, err := place.NormalizeWebTarget(*url, field)
 		if err != nil {

@@ -243,7 +243,8 @@ func (s *State) MayTryAgain(now time.Time) bool {
 
 // MayInsist reports whether the last attempt failed in a way that allows [Insist].
 func (s *State) MayInsist(now time.Time) bool {
-	return s.MayTryAgain(now) || (s.Phase == PhaseDeadLetter && s.mayRepeat(now))
+	mayRevive := s.Phase == PhaseDeadLetter && s.mayRepeat(now)
+	return s.MayTryAgain(now) || mayRevive
 }
 
 // mayRepeat reports whether an attempt failed, and neither a user nor the receiver objects to another one now.

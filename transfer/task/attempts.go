@@ -41,7 +41,9 @@ func cutOutput(s string, end bool) string {
 		s = s[:min(len(s), maxOutput)]
 	}
 	s = strings.Map(func(r rune) rune {
-		if r != '\n' && r != '\t' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)) {
+		isLayout := r == '\n' || r == '\t'
+		isControl := unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)
+		if isControl && !isLayout {
 			return utf8.RuneError
 		}
 		return r

@@ -13,7 +13,9 @@ func (s *State) Attention() *errcode.Error {
 	if s.Phase == PhaseRunning {
 		failures--
 	}
-	if s.Err == nil || s.Err.Code == errcode.TaskCanceled || (!s.Phase.Ended() && failures < alarmingFailures) {
+	failed := s.Err != nil && s.Err.Code != errcode.TaskCanceled
+	alarming := s.Phase.Ended() || failures >= alarmingFailures
+	if !failed || !alarming {
 		return nil
 	}
 	return s.Err

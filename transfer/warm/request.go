@@ -73,8 +73,10 @@ func (s *State) headers(source place.Place) []place.Header {
 	home := s.Spec.Download.Source.URL()
 	trusted := home == "" || sameServer(home, source.URL())
 	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Source.Headers), func(h place.Header) bool {
-		applies := scheme.OverHTTP() || (scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic "))
-		return !applies || (!trusted && h.StaysWithServer())
+		isBasicLogin := h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic ")
+		applies := scheme.OverHTTP() || (scheme.HasHost() && isBasicLogin)
+		leaks := !trusted && h.StaysWithServer()
+		return !applies || leaks
 	})
 }
 

@@ -156,7 +156,8 @@ func (s *State) webhookSecret(url, fallback string) string {
 // mayBegin reports whether a user's request starts a new run. If it does not, the request joins the
 // current run.
 func (s *State) mayBegin(now time.Time) bool {
-	return !s.Running || (s.Fetching && now.Sub(s.Started) >= joinWindow)
+	tooLateToJoin := s.Fetching && now.Sub(s.Started) >= joinWindow
+	return !s.Running || tooLateToJoin
 }
 
 // beginRun starts a run, even if the previous run's downloads have not finished. Each run has its own ID. In this and

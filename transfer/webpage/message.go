@@ -38,7 +38,8 @@ func judgeText(spec *request.Spec, response *Content, previous *Previous) (Resul
 	}
 	// A data file can be text that mentions errors, so treat the response as an error report only if it is JSON or XML
 	// or starts with "error: ".
-	isReport := complains && (isDataType(response.Type) || hasPrefixFold(response.Head, "error: "))
+	looksLikeReport := isDataType(response.Type) || hasPrefixFold(response.Head, "error: ")
+	isReport := complains && looksLikeReport
 	switch k := nameKind(name); { // the first two cases reject without needing the previous copy
 	case k == kindBinary, response.Listing == ListedOtherwise && response.Size >= 0:
 	case k == kindData && isReport && !hasExtension(name, mayBeReport):
@@ -58,7 +59,8 @@ func judgeText(spec *request.Spec, response *Content, previous *Previous) (Resul
 func isMessage(response *Content) bool {
 	const longestSignature = 6
 	head := response.Head
-	if len(head) <= longestSignature || response.Size >= HeadSize || isBinary(head) || bytes.Contains(head, []byte("%PDF")) {
+	hasMessageSize := len(head) > longestSignature && response.Size < HeadSize
+	if !hasMessageSize || isBinary(head) || bytes.Contains(head, []byte("%PDF")) {
 		return false
 	}
 	// A dynamically generated file such as a.json.gz is also labeled as JSON, and must not be mistaken for an error
@@ -97,7 +99,8 @@ func Interrupts(earlier, response *content.Response, fileSize, size int64) bool 
 	otherType := mediaType(earlier.ContentType()) != mediaType(response.ContentType())
 	lostVersion := earlier.Header("Etag")+earlier.Header("Last-Modified") != "" && response.Header("Etag") == ""
 	if size < 0 {
-		return otherType && (lostVersion || isDataType(response.ContentType()))
+		mayBeMessage := lostVersion || isDataType(response.ContentType())
+		return otherType && mayBeMessage
 	}
 	return size < min(fileSize, HeadSize) && (otherType || lostVersion)
 }

@@ -241,7 +241,8 @@ func contradicts(previous *Previous, spec *request.Spec, response *Content) bool
 
 // asksForPage reports whether a URL ends in the name of a web page, or in a slash.
 func asksForPage(url string) bool {
-	return nameKind(place.FileName(url)) == kindHTML || (strings.HasSuffix(url, "/") && !strings.Contains(url, "?"))
+	namesFolder := strings.HasSuffix(url, "/") && !strings.Contains(url, "?")
+	return nameKind(place.FileName(url)) == kindHTML || namesFolder
 }
 
 // fileParameters lists query parameters that request a file download. Google Drive and Dropbox use the last two.
