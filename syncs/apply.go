@@ -117,7 +117,8 @@ func (m *machine) checkInterruption() {
 	active := m.Active()
 	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)
 	requested := m.Queued && m.QueuedScope.Requested
-	if !m.OnDemand && !unfinished && !requested {
+	resumable := unfinished || requested
+	if !m.OnDemand && !resumable {
 		m.Interrupted = false
 	}
 }

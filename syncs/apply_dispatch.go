@@ -189,12 +189,13 @@ func (m *machine) onBatchesPolled(reports []BatchReport) {
 		}
 		missing := r.Err == nil && r.Status == nil
 		broken := r.Err != nil && r.Err.Code == errcode.Quarantined
+		lost := missing || broken
 		switch {
 		case r.Status != nil && r.Status.Result != nil:
 			m.endBatch(p, *r.Status.Result)
 			m.transferred += r.Status.Transferred
 			problem = cmp.Or(problem, r.Status.Err)
-		case aborting && (missing || broken):
+		case aborting && lost:
 			m.endBatch(p, p.ref)
 		case broken:
 			problem = cmp.Or(problem, r.Err)
@@ -462,7 +463,8 @@ func (m *machine) endRound() {
 		m.noteProgress(run)
 		m.noteHeadway(run)
 	}
-	if d.named || (a.dirty && m.Now.Sub(a.saved) >= checkpointInterval) {
+	checkpointDue := a.dirty && m.Now.Sub(a.saved) >= checkpointInterval
+	if d.named || checkpointDue {
 		m.persist()
 		a.saved = m.Now
 		a.dirty = false
@@ -472,8 +474,10 @@ func (m *machine) endRound() {
 		}
 	}
 	remaining := !run.DryRun && !d.stopped && d.position < run.Table.Len()
+	drained := len(d.window) == 0 && !remaining
+	awaitsPages := run.isPlanning() && a.kind != abortActivity
 	switch {
-	case len(d.window) == 0 && !remaining && (!run.isPlanning() || a.kind == abortActivity):
+	case drained && !awaitsPages:
 		m.onDispatched()
 	case d.named, d.again, len(d.window) == 0 && remaining:
 		a.due = m.Now

@@ -118,7 +118,9 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 	// giving up, or runs would keep failing long after the outage is over.
 	wait := &a.awaited
 	untried := r.Open != wait.tried
-	if !untried && (r.Failed || (m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait)) {
+	waitsTooLong := m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait
+	givesUp := r.Failed || waitsTooLong
+	if !untried && givesUp {
 		m.fail(errcode.Errorf(errcode.NotRemoved, "cannot move more files until the previous event is delivered; %s", advice))
 		return
 	}
@@ -128,7 +130,8 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 		run.Reason = "waiting for the previous event, which could not be delivered; " + advice
 	}
 	wait.tryAgain = ""
-	if resting && (untried || m.Now.Sub(wait.triedAt) >= eventRetry) {
+	retryDue := untried || m.Now.Sub(wait.triedAt) >= eventRetry
+	if resting && retryDue {
 		wait.tryAgain = r.Open
 	}
 	if !resting || wait.tryAgain != "" {
@@ -157,8 +160,9 @@ func (m *machine) onEventEndFound(last string) {
 // asynchronous call to do so.
 func (m *machine) confirmArrivals() bool {
 	run := m.run()
-	unmounted := run.Err != nil && run.Err.Code == errcode.DestUnmounted
-	concerned := unmounted || (m.Spec.Task != nil && !m.Spec.Outbox)
+	unmounted := run.Err.HasCode(errcode.DestUnmounted)
+	copiesMustStay := m.Spec.Task != nil && !m.Spec.Outbox
+	concerned := unmounted || copiesMustStay
 	if !concerned || run.DryRun || run.Counts.Arrived == 0 {
 		return false
 	}

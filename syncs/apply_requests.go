@@ -67,7 +67,7 @@ func (m *machine) change(ev Event) *errcode.Error {
 		m.Paused = true
 		m.AllowedRun = 0
 	case Interrupt:
-		m.Interrupted = m.Interrupted || m.Active() != nil || m.Queued
+		m.Interrupted = m.Interrupted || m.hasUnfinishedRun()
 	case Resume:
 		if !ev.Followed || m.Paused {
 			m.noteInterruption()
@@ -132,7 +132,8 @@ func (m *machine) create(ev Create) *errcode.Error {
 		m.dropWork()
 		m.Work.QueuedDryRun = spec.DryRun
 	}
-	keepsSchedule := updates && spec.Every == m.Spec.Every && spec.Cron == m.Spec.Cron
+	sameSchedule := spec.Every == m.Spec.Every && spec.Cron == m.Spec.Cron
+	keepsSchedule := updates && sameSchedule
 	m.noteList(spec)
 	m.Spec = *spec
 	m.Sealed.Sync = ev.Sealed
@@ -183,7 +184,8 @@ func sameSettings(a, b *plan.Spec) bool {
 
 // sameWork reports whether a plan made with one spec is still valid for the other.
 func sameWork(a, b *plan.Spec) bool {
-	if (a.Rewrites() || b.Rewrites()) && !slices.Equal(a.Template.ObjectHeaders, b.Template.ObjectHeaders) {
+	rewrites := a.Rewrites() || b.Rewrites()
+	if rewrites && !slices.Equal(a.Template.ObjectHeaders, b.Template.ObjectHeaders) {
 		return false // files already copied have the old headers
 	}
 	x := *a
@@ -234,8 +236,8 @@ func (m *machine) asksForPreview(ev Create) bool {
 		return false
 	}
 	copies := !m.Spec.DryRun
-	scheduled := ev.Spec.HasSchedule()
-	return copies || (ev.Run && !scheduled)
+	runsOnce := ev.Run && !ev.Spec.HasSchedule()
+	return copies || runsOnce
 }
 
 // preview starts a dry run, or joins a running one that has the same settings. A sync does only one thing at a time, so

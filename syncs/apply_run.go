@@ -365,6 +365,7 @@ func (m *machine) endStep() {
 		a.status = StatusIncomplete
 		a.reason = lack
 	}
+	changesFolders := a.spec.Perms || a.spec.CopiesFolders(&pass.Run.Cursor.Findings)
 	switch {
 	case a.eventEnd != "":
 		if !m.confirmArrivals() {
@@ -382,7 +383,7 @@ func (m *machine) endStep() {
 		m.endPreview(a.status, a.reason, nil)
 	case pass.Run.DryRun:
 		m.endRun(a.status, a.reason, m.Index)
-	case !pass.Run.Partial && (a.spec.Perms || a.spec.CopiesFolders(&pass.Run.Cursor.Findings)):
+	case !pass.Run.Partial && changesFolders:
 		prune := a.spec.Delete != "" && a.status == StatusSucceeded && !a.spec.Submission.Resumed
 		m.call(FinishFolders{Pass: pass, Prune: prune, Done: m.Work.Done})
 	default:
@@ -485,7 +486,8 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	idle := m.foundNothing(index)
 	m.Index = index
 	listedAll := run.Planned && run.FolderErrorCount == 0 && run.replacesEarlierResults()
-	markedAll := listedAll && (m.Spec.Delete != "" || run.Cursor.Findings.Extra == 0) // only --delete marks files
+	extrasMarked := m.Spec.Delete != "" || run.Cursor.Findings.Extra == 0 // only --delete marks files
+	markedAll := listedAll && extrasMarked
 	if markedAll && m.Extras == plan.ExtrasUnknown && !m.SourceChange.BlocksRuns() {
 		m.Extras = plan.ExtrasMarked
 	}
@@ -493,7 +495,7 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 		m.shareSuccess()
 	}
 	m.trimHistory()
-	if status == StatusSucceeded && !run.DryRun && !run.Partial {
+	if status == StatusSucceeded && run.isFull() {
 		// This run deleted the files left from the previous source, so lift the stricter deletion limit.
 		if m.Spec.Delete != "" && !m.SourceChange.BlocksRuns() {
 			m.SourceChange = nil
@@ -527,7 +529,7 @@ func (m *machine) wrapUp() WrapUp {
 		Ended:           m.runEnd(),
 		Batches:         slices.Clone(m.Work.EndedBatches),
 		Idle:            m.idleRun == run.Number,
-		RemoveTransfers: !run.DryRun && !run.Partial && (run.Status == StatusSucceeded || run.Status == StatusCanceled),
+		RemoveTransfers: run.isFull() && (run.Status == StatusSucceeded || run.Status == StatusCanceled),
 		Through:         run.Number,
 		Keep:            []plan.Table{m.Index, run.Table, run.Earlier.Table},
 	}

@@ -33,10 +33,11 @@ type Acknowledged struct {
 // the first run. The schedule is evaluated in now's time zone.
 func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
 	stopped := run != nil && run.Status == StatusPaused
+	wouldRun := stopped || s.Spec.HasSchedule()
 	switch {
 	case stopped && run.Err != nil:
 		return run.Err
-	case s.Paused && (stopped || s.Spec.HasSchedule()):
+	case s.Paused && wouldRun:
 		return errcode.Errorf(errcode.WorkPaused, "the sync is paused")
 	case stopped:
 		return errcode.Errorf(errcode.WorkInterrupted, "the command was interrupted")
@@ -66,8 +67,11 @@ func (s *State) delay(now time.Time) *errcode.Error {
 // replacesEarlierResults reports whether the run reexamines all files, and therefore supersedes the results of earlier
 // runs.
 func (r *Run) replacesEarlierResults() bool {
-	return !r.Partial && !r.DryRun && r.Status != StatusCanceled
+	return r.isFull() && r.Status != StatusCanceled
 }
+
+// isFull reports whether r is a real run over all files.
+func (r *Run) isFull() bool { return !r.Partial && !r.DryRun }
 
 // isIdle reports whether a move or feed run delivered nothing. Such a run does not resolve warnings about files that
 // arrived earlier.
@@ -123,7 +127,8 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 // destination is missing files that were not reported as failed. For an incomplete run, they are flagged only once its
 // failed files have been retried.
 func (s *State) attentionWarnings(run *Run) (warnings []*errcode.Error) {
-	if (run.Status != StatusSucceeded && run.Status != StatusIncomplete) || run.DryRun {
+	completed := run.Status == StatusSucceeded || run.Status == StatusIncomplete
+	if !completed || run.DryRun {
 		return nil
 	}
 	for _, w := range warningsOf(&s.Spec, run) {
@@ -186,7 +191,8 @@ func (m *machine) acknowledge(ev Acknowledge) {
 		last.Acknowledged = m.Now.UTC()
 		// A user who acknowledges a failure was not asked about extra files. But with --ignore-errors, runs may always
 		// have failures, and the extra files would block all deletions.
-		asked := last.Status == StatusHeld || (m.Spec.IgnoreErrors && ev.Run == 0)
+		acceptsFailures := m.Spec.IgnoreErrors && ev.Run == 0
+		asked := last.Status == StatusHeld || acceptsFailures
 		if asked && last.Cursor.Findings.Unclaimed > 0 {
 			m.Extras = plan.ExtrasKept
 		}

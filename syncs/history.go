@@ -44,7 +44,8 @@ func (r *Run) changedFiles() bool {
 }
 
 func (r *Run) belongsInHistory() bool {
-	return !r.DryRun && (r.changedFiles() || r.Status != StatusSucceeded)
+	noteworthy := r.changedFiles() || r.Status != StatusSucceeded
+	return !r.DryRun && noteworthy
 }
 
 func (s *State) historyLength() int { return cmp.Or(s.Spec.KeepRuns, DefaultKeepRuns) }
@@ -99,7 +100,8 @@ func (s *State) trimHistory() {
 				continue
 			}
 			ownEntries, ownBytes := past.size()
-			if room == 0 || entries+ownEntries > MaxPastEntries || bytes+ownBytes > maxPastBytes {
+			tooLarge := entries+ownEntries > MaxPastEntries || bytes+ownBytes > maxPastBytes
+			if room == 0 || tooLarge {
 				break
 			}
 			room--

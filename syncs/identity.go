@@ -105,7 +105,7 @@ func (s *State) isAbandoned() bool {
 	if last == nil || !s.Spec.OneOff() || s.Spec.Template.Labels[DetachedLabel] != "" {
 		return false
 	}
-	if s.Active() != nil || s.Queued {
+	if s.hasUnfinishedRun() {
 		return s.Interrupted || s.Paused
 	}
 	return last.Status != StatusSucceeded
@@ -115,8 +115,13 @@ func (s *State) isAbandoned() bool {
 // may be detached, in which case its user would never find out that the files were not copied. Named and scheduled
 // syncs are exempt, because they are meant to be updated. See TestCommandDoesNotCancelAnother.
 func (m *machine) checkNotCanceling(spec *plan.Spec) *errcode.Error {
-	proceeds := !m.waits() && (m.Queued || (m.Active() != nil && m.Work.Ending == ""))
-	if !proceeds || !m.Spec.OneOff() || (sameWork(spec, &m.Spec) && identityOf(spec) == identityOf(&m.Spec)) {
+	running := m.Active() != nil && m.Work.Ending == ""
+	pending := m.Queued || running
+	proceeds := pending && !m.waits()
+	if !proceeds || !m.Spec.OneOff() {
+		return nil
+	}
+	if sameWork(spec, &m.Spec) && identityOf(spec) == identityOf(&m.Spec) {
 		return nil
 	}
 	return m.refuse(errcode.IDConflict, "another command is copying between these folders with different options; "+

@@ -23,7 +23,8 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	// With --ignore-errors, a run deletes files even if a folder could not be listed, because the plan has no deletions
 	// in such a folder. An unmounted disk is different: its mount point is listed as empty, so the run would delete the
 	// copies of all its files. See TestIgnoreErrorsDeletesOnlyOutsideFolderErrors, case "missing disk".
-	complete := run.FolderErrorCount == 0 || (spec.IgnoreErrors && run.avoidsFolderErrors())
+	ignoresFolderErrors := spec.IgnoreErrors && run.avoidsFolderErrors()
+	complete := run.FolderErrorCount == 0 || ignoresFolderErrors
 	decision, reason := plan.Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
 	advice := "raise --max-delete"
 	if late := spec.Submission.Holds(run.Cursor.Findings.ForeignDeletions); late != "" && decision == plan.Proceed {
@@ -46,6 +47,7 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	final := nextFinalStep(spec, run)
 	troubled := counts.Done[plan.Failed].Files+run.FolderErrorCount > counts.Blocked
 	deletes := counts.Deletable.Files > 0 && decision == plan.Proceed
+	mayRetry := run.Step == plan.StepCopy || run.Step == plan.StepStable
 	switch {
 	case run.DryRun && decision == plan.Refused:
 		return "", statusOf(run), "nothing would be deleted: " + reason
@@ -53,7 +55,7 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 		return "", statusOf(run), reason
 	case run.Step == plan.StepCopy && run.leavesUnstable() && counts.Changing() > 0:
 		return plan.StepStable, "", ""
-	case (run.Step == plan.StepCopy || run.Step == plan.StepStable) && counts.Done[plan.Failed].Files > counts.Blocked:
+	case mayRetry && counts.Done[plan.Failed].Files > counts.Blocked:
 		return plan.StepRetry, "", ""
 	case run.Step == plan.StepDelete && counts.Blocked > 0:
 		return plan.StepUnblock, "", ""

@@ -118,7 +118,8 @@ func (m *machine) isBrokenFile(err *errcode.Error) bool {
 	// Unchanged files show that the server works for other files. A repeated move no longer sees the files that it
 	// already moved, so check whether it moved any instead.
 	hasMoved := m.Spec.RemoveSource && !m.run().Partial && m.LastArrival.After(m.Submission.Time)
-	return recurs && (m.run().Counts.Done[plan.Unchanged].Files > 0 || hasMoved)
+	servesOthers := m.run().Counts.Done[plan.Unchanged].Files > 0 || hasMoved
+	return recurs && servesOthers
 }
 
 // repeatAfterOutage queues a new run to replace one that is finishing because of an outage. If no retry is due, it
@@ -146,8 +147,7 @@ func (m *machine) noteProgress(run *Run) {
 // without --detach would make the background sync fail. The request also inherits the run's disks, which may currently
 // be unmounted.
 func (m *machine) keepRetryFor(ev *Create) (err *errcode.Error) {
-	unfinished := m.Active() != nil || m.Queued
-	if unfinished && len(ev.BasedOn) == 0 && m.Spec.Template.RetryFor > 0 {
+	if m.hasUnfinishedRun() && len(ev.BasedOn) == 0 && m.Spec.Template.RetryFor > 0 {
 		repeated := &ev.Spec.Template
 		repeated.RetryFor = cmp.Or(repeated.RetryFor, m.Spec.Template.RetryFor)
 		repeated.DestinationMount = cmp.Or(m.Spec.Template.DestinationMount, repeated.DestinationMount)

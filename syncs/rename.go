@@ -24,7 +24,7 @@ func (r Run) mayHaveRenamedFolders() bool { return r.RenamedFolders > 0 || len(r
 // beginPlan renames whole folders where possible, and then plans and executes the rest.
 func (m *machine) beginPlan() {
 	run := m.run()
-	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
+	begins := run.isPlanning() && run.Cursor.Paths == 0 && run.isFull()
 	// Move files one by one if the run is restricted to a dry run's changes or was delayed, because a folder may have
 	// gained files in the meantime.
 	if spec := m.activity.spec; begins && spec.RenamesFolders() && run.Binding == nil && !spec.Submission.Delayed {

@@ -65,7 +65,8 @@ func (s *State) tally() tally {
 // noteArrivals updates LastArrival if the last run has delivered more files.
 func (m *machine) noteArrivals() {
 	counted := m.tally()
-	if counted.arrivals == 0 || (counted.run == m.counted.run && counted.arrivals <= m.counted.arrivals) {
+	alreadyCounted := counted.run == m.counted.run && counted.arrivals <= m.counted.arrivals
+	if counted.arrivals == 0 || alreadyCounted {
 		return
 	}
 	m.counted = counted

@@ -61,6 +61,6 @@ func (a *activity) isFailing() bool {
 func (m *machine) checkStall() {
 	// A run is shown as running until its notifications are created. Keep the sync marked as stalled until then, or a
 	// caller that canceled it in order to replace it would be rejected.
-	unfinished := m.Active() != nil || m.Queued || m.Work.Announce
+	unfinished := m.hasUnfinishedRun() || m.Work.Announce
 	m.Stalled = unfinished && (m.Stalled || m.Interrupted || m.Outage.Err != nil)
 }

@@ -291,8 +291,12 @@ func (s *State) queued() *Run {
 
 // isPaused reports whether the run with the given number is blocked by a pause.
 func (s *State) isPaused(run int64) bool {
-	return s.Paused && (s.AllowedRun == 0 || run > s.AllowedRun)
+	allowed := s.AllowedRun != 0 && run <= s.AllowedRun
+	return s.Paused && !allowed
 }
+
+// hasUnfinishedRun reports whether a run is active or queued.
+func (s *State) hasUnfinishedRun() bool { return s.Active() != nil || s.Queued }
 
 // ShowPause updates an unfinished run for display. It sets StatusPaused if the run is waiting for a user, and sets the
 // Reason during an outage.

@@ -76,7 +76,7 @@ func (s *State) unfinishedSince() time.Time {
 // noteInterruption marks an unfinished sync as delayed if it has been waiting for a user. It is called before a request
 // that may resume the sync without rerunning the original command.
 func (m *machine) noteInterruption() {
-	if m.waits() && (m.Active() != nil || m.Queued) {
+	if m.waits() && m.hasUnfinishedRun() {
 		m.noteStop()
 	}
 }
@@ -98,7 +98,7 @@ func (m *machine) updateSubmission(run *Run, cause *errcode.Error) {
 		// Copies written just before the disk was unmounted may be lost. Stop counting them as delivered, or the next
 		// run would conclude that another program removed them.
 		o.FirstRun = run.Number + 1
-	case run.Planned && !run.Partial && !run.DryRun:
+	case run.Planned && run.isFull():
 		o.FirstRun = 1 // an unchanged file's entry keeps an old run number
 	}
 }

@@ -33,14 +33,17 @@ func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) 
 	other := rivals[0]
 	fresh := own == nil || (len(own.Index) == 0 && own.Active() == nil)
 	succeeds := replace && fresh && len(rivals) == 1 && spec.IsSuccessorOf(&other.Spec)
-	busy := other.Active() != nil || other.Queued
+	busy := other.hasUnfinishedRun()
 	// On an on-demand node, the other sync is paused because its command was interrupted. The user has since run the
 	// command with a new source, so the interrupted run may be canceled.
-	abandoned := onDemand && (other.Interrupted || other.Paused)
+	paused := other.Interrupted || other.Paused
+	interrupted := onDemand && paused
 	// A stalled run may be canceled too, because the new sync supersedes everything that it has yet to copy. If the new
 	// sync were rejected instead, an hourly job would deliver the first snapshot taken during an outage rather than the
 	// latest.
-	abandoned = abandoned || (other.Stalled && !other.Paused)
+	stalled := other.Stalled && !other.Paused
+	abandoned := interrupted || stalled
+	mayHandOver := abandoned || !other.Paused
 	switch {
 	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.BlocksRuns() }):
 		return Takeover{Busy: other.Spec.Name}, nil
@@ -51,7 +54,7 @@ func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) 
 	case !succeeds:
 		return Takeover{}, errRival(other.Spec.Name, "; omit --delete, exclude the inner folder from the outer sync, remove that sync with 'godwit sync rm %[1]s', "+
 			"or give it the new source with 'godwit sync create %[1]s SRC DST --delete --replace'")
-	case !busy && (abandoned || !other.Paused):
+	case !busy && mayHandOver:
 		return Takeover{Change: other.Handover(spec)}, nil
 	case !abandoned:
 		return Takeover{}, errRival(other.Spec.Name,

@@ -41,7 +41,8 @@ func (m *machine) onLargeFound(ev LargeFound) {
 // files, so that each can use the full limit.
 func (m *machine) advanceLarge() {
 	limited := m.Spec.HasRunLimit()
-	if m.Now.Before(m.problem.notBefore) || (limited && m.remainingSmall() > 0) {
+	awaitsSmall := limited && m.remainingSmall() > 0
+	if m.Now.Before(m.problem.notBefore) || awaitsSmall {
 		return
 	}
 	for _, i := range slices.Sorted(maps.Keys(m.large)) {

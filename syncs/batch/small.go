@@ -175,7 +175,8 @@ func (m *machine) onSmallEnded(ev SmallEnded) {
 // reportProgress reports how much is left to copy. It does nothing until the host has responded.
 func (m *machine) reportProgress() {
 	a := &m.small
-	if !a.running() || (a.files == 0 && m.Read == 0) {
+	responded := a.files != 0 || m.Read != 0
+	if !a.running() || !responded {
 		return
 	}
 	pending := m.smallBytes()
@@ -201,7 +202,8 @@ func (m *machine) reportProgress() {
 func (s *State) smallBytes() (bytes int64) {
 	for i := range s.entries {
 		e := &s.entries[i]
-		if e.Action != plan.NoAction && e.Action != plan.Delete && e.Size() <= plan.LargeFile && s.large[i] == nil {
+		copies := e.Action != plan.NoAction && e.Action != plan.Delete
+		if copies && e.Size() <= plan.LargeFile && s.large[i] == nil {
 			bytes += e.Size()
 		}
 	}

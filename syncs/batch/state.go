@@ -180,8 +180,10 @@ func (s *State) Status(read, sent int64) Status {
 	inFlight := min(s.small.inFlight(read), sent)
 	for _, f := range s.large {
 		inFlight += f.done
-		status.Failing = status.Failing || (f.running && f.failing)
-		working = working || (f.running && f.reason == "")
+		if f.running {
+			status.Failing = status.Failing || f.failing
+			working = working || f.reason == ""
+		}
 		status.Reason = max(status.Reason, f.reason) // pick one deterministically
 	}
 	status.Current = s.current()

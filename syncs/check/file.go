@@ -75,7 +75,8 @@ func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *f
 	if c.rules.Compare == plan.CompareVersion && !c.rules.MayHide(file.Path) {
 		comparison.Now = c.rules.Started // allows a match by modification time
 	}
-	if c.rules.Compare == plan.CompareChecksum || file.Version.Size < 0 || file.Replaced.Size < 0 {
+	sizeUnknown := file.Version.Size < 0 || file.Replaced.Size < 0
+	if c.rules.Compare == plan.CompareChecksum || sizeUnknown {
 		comparison.Need = evidence.Digest
 	}
 	switch equality, err := comparison.Run(ctx); {

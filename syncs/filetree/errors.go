@@ -17,6 +17,9 @@ func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || Concerns
 // IsRefused reports whether an error is permanent and affects only one file.
 func IsRefused(err error) bool { return !StopsRun(backend.AsError(err)) }
 
+// IsDenied is like [IsRefused], but returns false if the file is missing.
+func IsDenied(err error) bool { return !backend.IsMissing(err) && IsRefused(err) }
+
 // ConcernsAll reports whether an error would make every other file fail in the same way.
 func ConcernsAll(e *errcode.Error) bool {
 	switch e.Code {
@@ -25,7 +28,12 @@ func ConcernsAll(e *errcode.Error) bool {
 		errcode.DestUnmounted, errcode.SourceUnmounted:
 		return true
 	case errcode.StoreDenied: // true only if the credentials were rejected, not just access to one file
-		return errors.Is(e, syscall.EROFS) || (!errors.Is(e, backend.ErrNotPermitted) && !errors.Is(e, fs.ErrPermission))
+		ofOneFile := errors.Is(e, backend.ErrNotPermitted) || errors.Is(e, fs.ErrPermission)
+		return errors.Is(e, syscall.EROFS) || !ofOneFile
 	}
-	return e.Status == http.StatusUnauthorized || e.Status == http.StatusTooManyRequests || e.Status == http.StatusInsufficientStorage
+	switch e.Status {
+	case http.StatusUnauthorized, http.StatusTooManyRequests, http.StatusInsufficientStorage:
+		return true
+	}
+	return false
 }

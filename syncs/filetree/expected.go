@@ -89,11 +89,12 @@ func (e *Expected) checkSize(f *File) error {
 	if size := max(f.Size, f.ReportedSize); f.growing && !encoded && f.Size >= 0 && size < listed.Size {
 		return errcode.Shrunk(listed.Size, size)
 	}
-	otherSize := listed.Size >= 0 && got.Size >= 0 && listed.Size != got.Size
+	otherSize := content.SizesDiffer(listed.Size, got.Size)
 	if !e.From.Scheme.OverHTTP() || encoded || !otherSize {
 		return nil
 	}
-	if got.ETag == listed.ETag && (got.ModTime.IsZero() || listed.SameTime(got)) {
+	mayHaveSameTime := got.ModTime.IsZero() || listed.SameTime(got)
+	if got.ETag == listed.ETag && mayHaveSameTime {
 		return errcode.Errorf(errcode.SourceChanged, "size mismatch: server listed %d bytes but sent %d", listed.Size, got.Size)
 	}
 	return nil

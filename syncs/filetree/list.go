@@ -81,7 +81,8 @@ func (t *Tree) EntryInParent(ctx context.Context) (entry backend.Info, listed bo
 	name := path.Base(t.Root.Path())
 	others := func(entry string) bool { return entry != name && entry != name+"/" }
 	for entry, err := range t.Lister.List(ctx, parent, backend.ListOptions{Skip: others}) {
-		if !others(entry.Path) || (err != nil && !IsRefused(err)) {
+		stops := err != nil && !IsRefused(err)
+		if !others(entry.Path) || stops {
 			return entry, err == nil, err
 		}
 	}

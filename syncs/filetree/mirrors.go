@@ -11,7 +11,9 @@ import (
 // server generated it. Mirrors behind a redirector or load balancer serve the same files with different ETags.
 func (t *Tree) MayBeOtherMirror(recorded *content.Version, info backend.Info) bool {
 	now := t.Version(info)
-	if recorded.ETag == "" || now.ETag == "" || (recorded.MD5() != "" && now.MD5() != "") {
+	tagged := recorded.ETag != "" && now.ETag != ""
+	hashed := recorded.MD5() != "" && now.MD5() != ""
+	if !tagged || hashed {
 		return false
 	}
 	return recorded.TagTimeUnit() != now.TagTimeUnit() || t.isOtherServer(info.Validator.Resource)

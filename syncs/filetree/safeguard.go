@@ -68,7 +68,8 @@ func (t *Tree) IsRoot() bool { return t.Local != nil && disk.IsRoot(t.Name("")) 
 // IsTop reports whether the folder is a bucket, a file root, or the top-level folder of a server or remote.
 func (t *Tree) IsTop(ctx context.Context) bool {
 	folder := t.Root
-	if _, hasParent := place.ParentURL(folder.URL()); !hasParent || (folder.Scheme().SSH && folder.Path() == "/~/") {
+	isHome := folder.Scheme().SSH && folder.Path() == "/~/"
+	if _, hasParent := place.ParentURL(folder.URL()); !hasParent || isHome {
 		return true
 	}
 	if folder.Account.Remote != "" {
@@ -84,7 +85,7 @@ func (t *Tree) IsTop(ctx context.Context) bool {
 // "a/..".
 func LeavesName(path string) bool {
 	names := strings.Split(strings.TrimPrefix(path, "/~/"), "/")
-	first := slices.IndexFunc(names, func(name string) bool { return name != "" && name != "." && name != ".." })
+	first := slices.IndexFunc(names, place.IsName)
 	return first >= 0 && slices.Contains(names[first:], "..")
 }
 

@@ -105,7 +105,8 @@ func (t *Tree) Avoid(other *Tree) {
 	if server, ok := other.Backend.(backend.LinkResolver); ok && t.FollowOutside && t.Scheme.Name == other.Scheme.Name && sameLogin {
 		t.Lister = avoidingLister{t.Lister, server, other.Root}
 	}
-	if !t.FollowOutside || t.Local == nil || other.Local == nil {
+	bothLocal := t.Local != nil && other.Local != nil
+	if !t.FollowOutside || !bothLocal {
 		return
 	}
 	refused := t.Unfollowed

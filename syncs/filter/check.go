@@ -64,7 +64,7 @@ func (s *Selection) canSelect(include pattern) bool {
 
 // hasInvalidName reports whether a path has an empty, "." or ".." element.
 func hasInvalidName(path string) bool {
-	return slices.ContainsFunc(strings.Split(path, "/"), func(name string) bool { return name == "" || name == "." || name == ".." })
+	return slices.ContainsFunc(strings.Split(path, "/"), func(name string) bool { return !place.IsName(name) })
 }
 
 // excludesAll reports whether a single exclude pattern matches everything that p matches.

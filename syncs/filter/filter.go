@@ -129,7 +129,8 @@ func (f *Filter) Restricts() bool {
 
 // Matches reports whether the patterns select the path of a file.
 func (s *Selection) Matches(path string) bool {
-	return (len(s.include.all) == 0 || s.include.matches(path)) && !s.exclude.matches(path)
+	included := len(s.include.all) == 0 || s.include.matches(path)
+	return included && !s.exclude.matches(path)
 }
 
 // SkipsFolder reports whether nothing in a folder is selected, so that the folder need not be
@@ -158,8 +159,10 @@ func (f *Filter) LimitsAge() bool { return f.MinAge > 0 || f.MaxAge > 0 }
 
 // NeedsVersion reports whether the size and age limits need a size or modification time that v does not have.
 func (f *Filter) NeedsVersion(v *content.Version) bool {
-	lacksSize := v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0)
-	lacksTime := (v.ModTime.IsZero() || v.Precision > time.Second) && f.LimitsAge()
+	limitsSize := f.MinSize > 0 || f.MaxSize > 0
+	lacksSize := v.Size < 0 && limitsSize
+	imprecise := v.ModTime.IsZero() || v.Precision > time.Second
+	lacksTime := imprecise && f.LimitsAge()
 	return lacksSize || lacksTime
 }
 

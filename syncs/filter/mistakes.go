@@ -160,7 +160,9 @@ func (f Folder) cutOwnName(text string) (prefix, rest string) {
 // folder as LABEL:PATH.
 func (f Folder) isNamed(label string) bool {
 	host := label[strings.LastIndexByte(label, '@')+1:]
-	return label != "" && (label == f.Account.Remote || (f.Scheme().SSH && host == f.Host()))
+	namesHost := f.Scheme().SSH && host == f.Host()
+	named := label == f.Account.Remote || namesHost
+	return label != "" && named
 }
 
 // Warnings describes the patterns that match fewer files than they would in other programs.

@@ -14,13 +14,15 @@ import (
 func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	active := !run.Status.Ended()
 	hasChanges := func(c plan.Counts) bool {
-		return c.Changes() > 0 || (active && c.Done[plan.Unstable].Files > 0)
+		mayChange := active && c.Done[plan.Unstable].Files > 0
+		return c.Changes() > 0 || mayChange
 	}
 	return s.report(ctx, run, only, Query{After: after, Where: hasChanges}, func(e *plan.Entry) bool {
 		if after != "" && e.Path <= after {
 			return false
 		}
-		return e.ChangedIn(run.Number) || (active && e.Outcome == plan.Unstable)
+		mayChange := active && e.Outcome == plan.Unstable
+		return e.ChangedIn(run.Number) || mayChange
 	})
 }
 

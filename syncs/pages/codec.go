@@ -105,8 +105,9 @@ func EntriesOf(page *recordpb.Page) ([]plan.Entry, error) {
 	entries := make([]plan.Entry, len(page.GetEntries()))
 	previous := ""
 	for i, p := range page.GetEntries() {
-		if int64(p.GetShared()) > int64(len(previous)) || p.GetAction() > uint32(plan.Restore) || p.GetOutcome() > uint32(plan.Unstable) ||
-			(p.GetSyncedSource() == nil) != (p.GetSyncedDestination() == nil) {
+		knownValues := p.GetAction() <= uint32(plan.Restore) && p.GetOutcome() <= uint32(plan.Unstable)
+		halfSynced := (p.GetSyncedSource() == nil) != (p.GetSyncedDestination() == nil)
+		if int64(p.GetShared()) > int64(len(previous)) || !knownValues || halfSynced {
 			return nil, fmt.Errorf("entry %d is malformed", i)
 		}
 		e := &entries[i]

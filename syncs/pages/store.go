@@ -118,7 +118,9 @@ func (s *Store) write(ctx context.Context, run int64, page *recordpb.Page) (name
 		if err = s.create(ctx, name, body); err == nil {
 			return name, nil
 		}
-		if kind := storage.KindOf(err); (kind != storage.ErrUnknown && kind != storage.ErrConflict) || ctx.Err() != nil {
+		kind := storage.KindOf(err)
+		retryable := kind == storage.ErrUnknown || kind == storage.ErrConflict
+		if !retryable || ctx.Err() != nil {
 			break
 		}
 	}

@@ -109,7 +109,9 @@ func Owners(ctx context.Context, objects Objects) (owners []Owner, _ error) {
 		}
 		folder, _, isPage := strings.Cut(strings.TrimPrefix(object.Key, Root), "/")
 		name := strings.TrimSuffix(folder, path.Ext(folder))
-		if owner := (Owner{name, Root + folder + "/"}); isPage && name != "" && (len(owners) == 0 || owners[len(owners)-1] != owner) {
+		owner := Owner{name, Root + folder + "/"}
+		known := len(owners) > 0 && owners[len(owners)-1] == owner
+		if isPage && name != "" && !known {
 			owners = append(owners, owner)
 		}
 	}

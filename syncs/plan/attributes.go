@@ -16,7 +16,10 @@ func (r *Rules) SetsModes() bool {
 
 // SourceModeChanged reports whether a source file's permissions differ from those that an earlier run recorded.
 func (r *Rules) SourceModeChanged(source uint32, was *Synced) bool {
-	return r.SetsModes() && was != nil && was.Source.Mode != 0 && was.Source.Mode != source
+	if was == nil || was.Source.Mode == 0 {
+		return false
+	}
+	return r.SetsModes() && was.Source.Mode != source
 }
 
 // Mode returns the permissions to set on an existing destination file. By default it only revokes group and other access.
@@ -41,7 +44,8 @@ func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 // needsModeCheck reports whether the mode of a file that is in sync must be corrected or recorded. A listing may lack
 // the destination's mode, as on FTP.
 func (r *Rules) needsModeCheck(s, d *content.Version, was *Synced) bool {
-	return r.Mode(s.Mode, d.Mode, was) != d.Mode || (s.Mode != 0 && r.SourceModeChanged(s.Mode, was))
+	sourceChanged := s.Mode != 0 && r.SourceModeChanged(s.Mode, was)
+	return sourceChanged || r.Mode(s.Mode, d.Mode, was) != d.Mode
 }
 
 // StoredAgain reports whether the source object was uploaded again with the same content since it was last synced. Its
@@ -68,7 +72,8 @@ func (r *Rules) checksumID(path string) uint64 {
 // Unverified reports whether e has an expected checksum that has not been verified yet.
 func (r *Rules) Unverified(e *Entry) bool {
 	declared := r.checksumID(e.Path)
-	return declared != 0 && (e.Synced == nil || e.Synced.Verified != declared)
+	verified := e.Synced != nil && e.Synced.Verified == declared
+	return declared != 0 && !verified
 }
 
 // MarkVerified records that a successfully synced file matches its expected checksum.

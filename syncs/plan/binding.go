@@ -46,7 +46,8 @@ func (s Previewed) Check(e *Entry, o *Options) *errcode.Error {
 		}
 	case Copy:
 		sameEnds := mayBeSameVersion(shown.Source, e.Source) && mayBeSameVersion(shown.Destination, e.Destination)
-		if e.Destination != nil && (shown.Action != Copy || !sameEnds) {
+		previewed := shown.Action == Copy && sameEnds
+		if e.Destination != nil && !previewed {
 			return NotPreviewed("replaced")
 		}
 	}

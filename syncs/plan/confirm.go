@@ -34,9 +34,11 @@ func (c *Confirmation) Covers(e *Entry) bool { return e.ArrivedIn(c.Run) && e.Pa
 // Decide chooses whether the copied file e is listed in the notification, postponed to the next run, or failed because
 // its copy is gone. state tells whether the copy still exists. Decide reports whether it changed e.
 func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
-	noRoom := c.Blocked || (c.OneEvent && c.size.IsFull())
+	eventFull := c.OneEvent && c.size.IsFull()
+	noRoom := c.Blocked || eventFull
 	// A postponed file may have to be copied again, which is impossible if its source has already been removed.
 	canWait := !c.LastRun && !e.IsRemoving()
+	cannotList := state == CopyUnknown || noRoom
 	switch {
 	case state == CopyLost:
 		// Another program removed the copy before the event was sent. If the event listed the file anyway, the sync would assume that
@@ -47,7 +49,7 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	case e.Removed, state == CopyUnknown && !canWait:
 		c.size.Add(e.Path)
 		return false
-	case canWait && (state == CopyUnknown || noRoom):
+	case canWait && cannotList:
 		// The copy may be gone by the time the recipient is notified, and removing the source would then lose the file. Postpone it.
 		// See TestConfirmation, cases "a disk that is not mounted" and "an earlier event is open".
 		e.leaveToNextRun()

@@ -15,7 +15,9 @@ func (deliverer) attempted(_ *Rules, e *Entry) bool { return e.isUnfinished() &&
 
 // resume checks whether an interrupted run already copied the file, so that it is not copied twice.
 func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool) {
-	if !from.known || !to.known || !d.attempted(p.rules, last) || last.Source.Kind != content.Regular {
+	listed := from.known && to.known
+	interrupted := d.attempted(p.rules, last) && last.Source.Kind == content.Regular
+	if !listed || !interrupted {
 		return last, false
 	}
 	notWritten := from.version != nil && !last.MayHaveWritten(to.version)
@@ -54,10 +56,13 @@ func (r *Rules) decideUndelivered(e *Entry) {
 
 // mustCopyRewritten reports whether a rewritten source file must be copied even if its content is unchanged.
 func (r *Rules) mustCopyRewritten() bool {
+	if r.DoneFile == "" {
+		return false
+	}
 	// A folder-wide marker such as _SUCCESS promises that all files are present, so rewritten files must be copied
 	// again. With per-file markers that is unnecessary, so skip it unless overwriting is allowed: the copy would fail
 	// until the recipient picks up the old file.
-	return r.DoneFile != "" && (!r.Filter.Done.CoversOneFile() || r.IfExists != request.IfExistsFail)
+	return !r.Filter.Done.CoversOneFile() || r.IfExists != request.IfExistsFail
 }
 
 func (e *Entry) hasSyncedSource() bool {

@@ -91,7 +91,9 @@ func (e *Entry) leadsToCopy() bool { return e.Action == Copy || e.Action == Stat
 
 // mayBeCopied reports whether e may be copied in this step or a later one.
 func (e *Entry) mayBeCopied() bool {
-	retried := e.Action == NoAction && e.Source != nil && (e.Outcome == Unstable || e.Outcome == Failed)
+	ended := e.Action == NoAction && e.Source != nil
+	unsuccessful := e.Outcome == Unstable || e.Outcome == Failed
+	retried := ended && unsuccessful
 	return retried || e.leadsToCopy()
 }
 

@@ -55,7 +55,8 @@ func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 		e := &entries[i]
 		copies := step == StepCopyDone && e.isWaitingDoneFile()
 		removes := step == StepRemoveDone && e.removable()
-		if (copies || removes) && r.Filter.Done.Matches(e.Path) {
+		due := copies || removes
+		if due && r.Filter.Done.Matches(e.Path) {
 			release.fileSets[e.Path] = &fileSet{entry: e}
 			paths = append(paths, e.Path)
 		}

@@ -171,7 +171,8 @@ func (e *Entry) hasFailure() bool {
 
 // destinationDiffered reports whether the destination file was ever found to differ from the source and was left in place.
 func (e *Entry) destinationDiffered() bool {
-	return e.Differed || (e.Synced == nil && e.foundOtherFile())
+	foundForeign := e.Synced == nil && e.foundOtherFile()
+	return e.Differed || foundForeign
 }
 
 // InTheWay returns the error for a file that cannot be written until a conflicting destination file is
@@ -330,7 +331,9 @@ func (c *Counts) Count(e *Entry, run int64) {
 	if e.IsInSync() && e.Synced != nil && e.Synced.Verified != 0 {
 		c.Verified++
 	}
-	if e.Action == NoAction && e.OutcomeIn(run) == Skipped && (e.Source != nil || e.Err != nil) {
+	skipped := e.Action == NoAction && e.OutcomeIn(run) == Skipped
+	hasCause := e.Source != nil || e.Err != nil
+	if skipped && hasCause {
 		switch {
 		case e.Source == nil:
 			c.SkippedDeletions++

@@ -62,7 +62,8 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	// A file that is rewritten with the same size within one second looks unchanged, so its new content would never be delivered.
 	// The copy may already be gone, so compare the source with the stored checksum instead. See syncactor's
 	// TestFeedDeliversAVersionOfTheSameSecond.
-	needsChecksum := hasChecksum && (was.Recent || r.Compare == CompareChecksum)
+	distrustsVersion := was.Recent || r.Compare == CompareChecksum
+	needsChecksum := hasChecksum && distrustsVersion
 	mayBeSame := e.hasSyncedSource() || e.Source.Size < 0 || e.Source.Size == was.Size()
 	switch {
 	case e.hasSyncedSource() && !needsChecksum:
@@ -110,7 +111,10 @@ func (feed) errDiffers() *errcode.Error {
 // returns false for a file that was already copied and has not changed, since the sender will not write a new marker
 // file for it.
 func (f feed) mayPostdateDoneFile(e *Entry, doneFile *File) bool {
-	return f.deliverer.mayPostdateDoneFile(e, doneFile) && (!e.hasSyncedSource() || e.modifiedSinceCopy())
+	if !f.deliverer.mayPostdateDoneFile(e, doneFile) {
+		return false
+	}
+	return !e.hasSyncedSource() || e.modifiedSinceCopy()
 }
 
 func (feed) checkSourcePreviewed(_, _ *Entry) *errcode.Error { return nil }

@@ -23,7 +23,8 @@ func (s *Spec) copiesEmptyDirs() bool {
 	if s.EmptyDirs != nil {
 		return *s.EmptyDirs
 	}
-	delivers := (s.mayHaveRecipient() || s.DoneFile != "") && !s.RemoveSourceDirs
+	awaited := s.mayHaveRecipient() || s.DoneFile != ""
+	delivers := awaited && !s.RemoveSourceDirs
 	return s.selectsAll() && !delivers && !s.Template.Destination.Scheme().HasBuckets()
 }
 
@@ -64,8 +65,10 @@ func (p *planner) planFolder(path string, source, destination folder, copied boo
 	deletes := p.rules.Delete != ""
 	// Deleting the last file of a folder also removes the folder.
 	mayBeEmptied := deletes && !destination.empty
-	lacks := source.empty && (!destination.exists || mayBeEmptied)
-	deletable := p.rules.Delete == DeleteAll || (deletes && copied)
+	mayBeAbsent := !destination.exists || mayBeEmptied
+	lacks := source.empty && mayBeAbsent
+	deletesOwn := deletes && copied
+	deletable := p.rules.Delete == DeleteAll || deletesOwn
 	outdated := source.missing && destination.empty && deletable
 	if lacks || outdated {
 		p.at.Findings.FoldersDiffer = true

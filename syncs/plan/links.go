@@ -44,16 +44,22 @@ func (s *Spec) linkMode() LinkMode {
 }
 
 func (r *Rules) skips(v *content.Version) bool {
-	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
+	if v.Kind == content.Link {
+		return r.Links != LinksKeep
+	}
+	return v.Kind == content.Special
 }
+
+func (r *Rules) isSkippedLink(v *content.Version) bool { return v.Kind == content.Link && r.skips(v) }
 
 // MayHideFolder reports whether v is a skipped symlink whose name does not match the filter, but which could point to a
 // folder with matching files, as with --include '*.csv'. If so, the caller should check whether it points to a folder.
 func (r *Rules) MayHideFolder(path string, v *content.Version) bool {
-	if r.DefaultLinks && (r.RemoveSource || !r.losesData(v)) { // no file is expected to be copied through the symlink
+	expectsFiles := !r.RemoveSource && r.losesData(v)
+	if r.DefaultLinks && !expectsFiles { // no file is expected to be copied through the symlink
 		return false
 	}
-	return v.Kind == content.Link && r.skips(v) && !r.Filter.SelectsPath(path) && !r.Filter.SkipsFolder(path+"/")
+	return r.isSkippedLink(v) && !r.Filter.SelectsPath(path) && !r.Filter.SkipsFolder(path+"/")
 }
 
 // Placeholder ETags of symlinks that are not followed. LinkToData is for a target that is not known to be missing or
@@ -81,7 +87,7 @@ func errBrokenLink() *errcode.Error {
 // examine the targets.
 func (r *Rules) losesData(v *content.Version) bool {
 	leadsToData := v.ETag == LinkToData || v.ETag == LinkToFolder || r.Renames
-	return r.DefaultLinks && v.Kind == content.Link && r.skips(v) && leadsToData
+	return r.DefaultLinks && r.isSkippedLink(v) && leadsToData
 }
 
 // Skip finishes an entry that is not copied because of its kind. Unless the user chose a mode, a symlink that leads to

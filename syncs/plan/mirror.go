@@ -18,7 +18,8 @@ func (mirror) usableState(was *Synced) *Synced { return was }
 func (mirror) deliveryRun(int64) int64 { return 0 }
 
 func (mirror) attempted(r *Rules, e *Entry) bool {
-	return e.isUnfinished() && (r.MayReplace() || !e.foundOtherFile())
+	blocked := e.foundOtherFile() && !r.MayReplace()
+	return e.isUnfinished() && !blocked
 }
 
 func (mirror) resume(p *planner, last *Entry, _, to side) (_ *Entry, planned bool) {
@@ -164,7 +165,8 @@ func (mirror) decideAbsent(r *Rules, e *Entry) {
 		return
 	}
 	mayBeOwn := e.Synced != nil || e.Unclaimed || r.Extras == ExtrasUnknown
-	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && mayBeOwn)
+	deletesOwn := r.Delete == DeleteOwn && mayBeOwn
+	deletable := r.Delete == DeleteAll || deletesOwn
 	changed := e.Synced != nil && d.Comparable() && !r.destinationUnchanged(e)
 	if changed {
 		e.Synced = nil // the file was overwritten by someone else

@@ -151,7 +151,8 @@ func (c *Counts) countMove(e *Entry, run int64) {
 	if e.IsRemoving() {
 		c.Removing++
 	}
-	if e.Copied && (e.Outcome == Failed || e.Outcome == Unstable) {
+	sourceStays := e.Outcome == Failed || e.Outcome == Unstable
+	if e.Copied && sourceStays {
 		c.UnremovedBytes += e.Size()
 	}
 	if e.Removed {

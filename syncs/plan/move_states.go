@@ -85,7 +85,8 @@ func (r *Rules) CopyMayBeGone(e *Entry) bool {
 	// Marker files are an exception, because they are removed only after all notifications are sent.
 	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path)
 	released := !terms.needsCopy && eventEnded
-	return terms.allowed && (r.Outbox || released)
+	mayBeCollected := r.Outbox || released
+	return terms.allowed && mayBeCollected
 }
 
 // Delivered reports whether the file has reached the recipient and must not be copied again.
@@ -93,7 +94,8 @@ func (r *Rules) Delivered(e *Entry) bool {
 	if r.IsFeed() {
 		return e.Synced != nil
 	}
-	return r.CopyMayBeGone(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
+	copyIsThere := e.Synced.isArrival() && e.hasSyncedDestination()
+	return r.CopyMayBeGone(e) || copyIsThere
 }
 
 // MustLookAtCopy reports whether the copy must be checked before the source is removed. There is no point in checking a

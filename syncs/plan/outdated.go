@@ -15,7 +15,8 @@ import (
 // MayListAgain reports whether it is safe to repeat the sync immediately. It returns false if a repeat could make a
 // frequently changing file fail or overwrite its own backup, or would upload every file again.
 func (s *Spec) MayListAgain() bool {
-	overwritesBackups := (s.BackupDir != "" || s.BackupSuffix != "") && !strings.Contains(s.BackupSuffix, timeVariable)
+	backsUp := s.BackupDir != "" || s.BackupSuffix != ""
+	overwritesBackups := backsUp && !strings.Contains(s.BackupSuffix, timeVariable)
 	mayFail := s.DeliversOnce() || s.IfExists == request.IfExistsFail
 	return !mayFail && !overwritesBackups && !s.Rewrites()
 }
@@ -37,7 +38,8 @@ func (e *Entry) ConfirmListedSize() {
 
 // isOutdated reports whether the file changed or disappeared after it was listed.
 func (e *Entry) isOutdated() bool {
-	return e.Outcome == Vanished || (e.IsInSync() && e.ListedSize != nil)
+	otherSize := e.IsInSync() && e.ListedSize != nil
+	return e.Outcome == Vanished || otherSize
 }
 
 // maxZoneOffset is how far the local time on an index page can be ahead of UTC.
@@ -53,8 +55,10 @@ func CheckCurrent(listed, sent *content.Version, was *Synced) error {
 	olderThanCopy := was != nil && was.Source.NewerThan(sent)
 	olderInAnyZone := listed.ModTime.Sub(sent.ModTime) > maxZoneOffset
 	// On a server east of Greenwich, a log that grew after it was listed also looks older than its listing.
-	mayHaveGrown := sent.Size > listed.Size && (was == nil || sent.NewerThan(&was.Source))
-	outdated := olderThanCopy || olderInAnyZone || (listed.NewerThan(sent) && !mayHaveGrown)
+	newerThanCopy := was == nil || sent.NewerThan(&was.Source)
+	mayHaveGrown := sent.Size > listed.Size && newerThanCopy
+	olderThanListing := listed.NewerThan(sent) && !mayHaveGrown
+	outdated := olderThanCopy || olderInAnyZone || olderThanListing
 	if listed.Size < 0 { // the page shows a rounded size, so only the times are evidence
 		outdated = olderThanCopy && olderInAnyZone
 	}

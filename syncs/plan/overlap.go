@@ -37,7 +37,9 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 		sameStore = true
 	}
 	apart := s.sparesSubfolder(o, pathWithin(a.Place, b.Place)) || o.sparesSubfolder(s, pathWithin(b.Place, a.Place))
-	return sameStore && overlap(a.Place, b.Place) && !(apart && sameNamespace)
+	overlaps := sameStore && overlap(a.Place, b.Place)
+	spared := apart && sameNamespace
+	return overlaps && !spared
 }
 
 // sparesSubfolder reports whether s is guaranteed not to delete the files that another sync, inner, writes to a
@@ -46,7 +48,8 @@ func (s *Spec) sparesSubfolder(inner *Spec, folder string) bool {
 	selection := s.Filter.Compile()
 	excluded := selection.SkipsFolder(folder) && !s.DeleteExcluded
 	bothDeleteOwn := s.Delete == DeleteOwn && inner.Delete == DeleteOwn
-	return folder != "" && (excluded || bothDeleteOwn)
+	spares := excluded || bothDeleteOwn
+	return folder != "" && spares
 }
 
 func (s *Spec) destinationEndpoint() string {

@@ -33,7 +33,8 @@ func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 func (p *Page) MustBeApart(checked bool) bool {
 	return slices.ContainsFunc(p.Entries, func(e Entry) bool {
 		mayMove := e.Action != NoAction || e.Outcome == Unstable || e.Outcome == Adopted
-		return mayMove && (!checked || e.Destination != nil)
+		mayBeItsOwnCopy := !checked || e.Destination != nil
+		return mayMove && mayBeItsOwnCopy
 	})
 }
 

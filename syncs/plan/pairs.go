@@ -47,11 +47,12 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 			s, sourceKnown := p.source.take(path)
 			d, destinationKnown := p.destination.take(path)
 			belowLink := p.hiddenByLink(path, s, false) // a path below a skipped symlink may still exist at the source
-			if r.IsGone(path, s) && d != nil && d.Kind == content.Regular {
+			if r.IsGone(path, s) && d.IsRegular() {
 				s = nil
 			}
+			onlyAtDestination := s == nil && d != nil
 			switch {
-			case !sourceKnown, belowLink && s == nil && d != nil, !r.Filter.SelectsPath(path) && !r.hidesFolder(path, s):
+			case !sourceKnown, belowLink && onlyAtDestination, !r.Filter.SelectsPath(path) && !r.hidesFolder(path, s):
 			case !destinationKnown && s != nil:
 				for _, folderErr := range unread {
 					if strings.HasPrefix(path, folderErr.Folder) {
@@ -59,7 +60,7 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 					}
 				}
 				unread = slices.DeleteFunc(unread, func(e FolderError) bool { return e.Folder <= path })
-			case !destinationKnown, r.OneWay && s == nil && d != nil:
+			case !destinationKnown, r.OneWay && onlyAtDestination:
 			case s == nil && d == nil && p.isRequestedFolder(path):
 			case s != nil && IsMarker(r.SourceScheme, path, s.Size):
 			case !yield(Entry{Path: path, Source: s, Destination: d}):
@@ -109,7 +110,7 @@ func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) 
 		return OnlyAtDestination, nil
 	case r.losesData(s):
 		return Undecided, r.errUncopiedLink()
-	case r.isBrokenLink(s) && (!r.DefaultLinks || (d != nil && d.Kind == content.Regular)):
+	case r.isBrokenLink(s) && (!r.DefaultLinks || d.IsRegular()):
 		return Undecided, errcode.Errorf(errcode.ListFailed, "symlink is broken, points outside the source or forms a loop")
 	case r.skips(s):
 		return NotCompared, nil

@@ -69,7 +69,8 @@ func (r *Rules) carryOver(last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.destinationDiffered(), Observation: last.Observation, FilesDelivered: last.mayHaveDeliveredFiles()}
 	e.Unclaimed = r.isUnclaimed(last)
 	r.inheritFailure(&e, last)
-	if (r.DeliversOnce() || r.Partial) && r.policy().attempted(r, last) {
+	tracksAttempts := r.DeliversOnce() || r.Partial
+	if tracksAttempts && r.policy().attempted(r, last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
 		e.Unrecorded = last.writeMayHaveSucceeded()
@@ -79,7 +80,8 @@ func (r *Rules) carryOver(last *Entry) (e Entry, keep bool) {
 
 // resembles reports whether two versions match, comparing times at the lower of their precisions.
 func resembles(v, o *content.Version) bool {
-	otherTag := v.ETag != "" && o.ETag != "" && v.ETag != o.ETag
+	tagged := v.ETag != "" && o.ETag != ""
+	otherTag := tagged && v.ETag != o.ETag
 	timed := !v.ModTime.IsZero() && !o.ModTime.IsZero()
 	otherTime := timed && v.ModTime.Sub(o.ModTime).Abs() >= max(v.Precision, o.Precision, time.Nanosecond)
 	return v.Size == o.Size && !otherTag && !otherTime

@@ -107,5 +107,6 @@ func onServerOf(e, other place.End) (_ place.Place, sameRemote bool) {
 // SameFolder reports whether a and b are the same folder or the same path in the same remote.
 func SameFolder(a, b place.End) bool {
 	moved, sameRemote := onServerOf(a, b)
-	return FolderOf(a) == FolderOf(b) || (sameRemote && moved.URL() == b.URL())
+	sameInRemote := sameRemote && moved.URL() == b.URL()
+	return FolderOf(a) == FolderOf(b) || sameInRemote
 }

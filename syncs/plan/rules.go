@@ -185,7 +185,7 @@ func (r *Rules) Excludes(path string, source *content.Version) bool {
 		meant := f.ListsFolderOf(path, "") && f.Matches(path)
 		return f.Err() == nil && !meant
 	}
-	limited := source != nil && source.Kind == content.Regular && !f.Done.Matches(path)
+	limited := source.IsRegular() && !f.Done.Matches(path)
 	return limited && !f.NeedsVersion(source) && !f.SelectsVersion(source, r.Started)
 }
 
@@ -220,7 +220,8 @@ func (r *Rules) DecideExactly(e *Entry) {
 // Differs chooses the action for e after its source and destination were found to have different content.
 func (r *Rules) Differs(e *Entry) {
 	outcome := Changed
-	if e.Synced != nil && e.Synced.Source.Same(e.Source) && !e.Synced.Destination.Same(e.Destination) {
+	sameSource := e.Synced != nil && e.Synced.Source.Same(e.Source)
+	if sameSource && !e.Synced.Destination.Same(e.Destination) {
 		outcome = Repaired
 	}
 	e.Action = NoAction
@@ -241,10 +242,12 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 	source.Seen = r.seen(&source)
 	// Tools such as npm give the files of every release the same date. If the size is also unchanged, a new release looks identical
 	// to the old one, so always compare the content of such files. See TestFixedPackageDateIsComparedAgain.
-	packaged := evidence.IsPackageDate(source.ModTime) && !r.SourceScheme.IsLocal() && !r.SourceScheme.IsStore() && !r.SourceScheme.Hashes
+	reliableVersions := r.SourceScheme.IsStore() || r.SourceScheme.Hashes
+	packaged := evidence.IsPackageDate(source.ModTime) && !reliableVersions
 	// A file that is rewritten with the same size within one second looks unchanged. If the file was modified just before it was
 	// copied, compare its content next time. See TestRecentSourceIsComparedAgain.
-	synced.Recent = packaged || (!source.ModTime.IsZero() && !source.Stable(r.SourceScheme))
+	justModified := !source.ModTime.IsZero() && !source.Stable(r.SourceScheme)
+	synced.Recent = packaged || justModified
 	// The copy could be overwritten within the same second without its timestamp changing, so compare its content next time. Rereading
 	// is expensive, so local folders, buckets and sub-second ETags are trusted. See syncio's TestDestinationRewrittenWithinTheSecond.
 	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
@@ -344,7 +347,8 @@ func (r *Rules) needsStat(e *Entry) bool {
 	case r.Filter.NeedsVersion(s):
 		return true
 	case d == nil:
-		return (e.Synced != nil || r.CopiesListedVersion()) && !s.Comparable()
+		needsVersion := e.Synced != nil || r.CopiesListedVersion()
+		return needsVersion && !s.Comparable()
 	case r.matchesBySize(s, d) && !r.CopiesListedVersion() && r.checksumID(e.Path) == 0:
 		return e.Synced == nil && !d.Comparable() // --delete needs the exact version to detect later modifications
 	}
@@ -355,8 +359,7 @@ func mayBeEqual(s, d *content.Version) bool {
 	if s.Kind == content.Link {
 		return d.Kind == content.Link && s.ETag == d.ETag
 	}
-	sizeUnknown := s.Size < 0 || d.Size < 0
-	return d.Kind == content.Regular && (sizeUnknown || s.Size == d.Size)
+	return d.Kind == content.Regular && !content.SizesDiffer(s.Size, d.Size)
 }
 
 func (r *Rules) replace(e *Entry, outcome Outcome) {

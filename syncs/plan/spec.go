@@ -269,7 +269,8 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	}
 	f.ParentDelayed = s.Submission.Delayed
 	f.ParentScheduled = f.RetryFor > 0 && s.Submission.Time.IsZero()
-	if e.Source != nil && (f.Source.Scheme().OverHTTP() || f.IgnoreSize) {
+	mayLackSize := f.Source.Scheme().OverHTTP() || f.IgnoreSize
+	if e.Source != nil && mayLackSize {
 		f.ListedSize = max(e.Source.Size, 0)
 	}
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
@@ -409,7 +410,8 @@ func ShowsLinks(s place.Scheme) bool { return s.IsLocal() || (s.ServesFiles() &&
 func mayDeleteSource(s *Spec) bool {
 	source := s.Template.Source.Place
 	destination := s.Template.Destination.Place
-	return s.Delete == DeleteAll && destination.Contains(source) && source.Path() != destination.Path()
+	sourceIsInside := destination.Contains(source) && source.Path() != destination.Path()
+	return s.Delete == DeleteAll && sourceIsInside
 }
 
 func normalizeModes(s *Spec) *errcode.Error {
@@ -423,6 +425,7 @@ func normalizeModes(s *Spec) *errcode.Error {
 	source := s.Template.Source.Scheme()
 	destination := s.Template.Destination.Scheme()
 	bothLocal := source.IsLocal() && destination.IsLocal()
+	bothHaveModes := source.HasModes() && destination.HasModes()
 	switch {
 	case !slices.Contains([]Comparison{"", CompareVersion, CompareChecksum, CompareSize}, s.Compare):
 		return errcode.Invalid(errcode.Enum, "compare", "comparison must be VERSION, CHECKSUM or SIZE")
@@ -437,7 +440,7 @@ func normalizeModes(s *Spec) *errcode.Error {
 			"omit this option to follow them")
 	case s.Links.Follows() && !ShowsLinks(source):
 		return errcode.Invalid(errcode.Field, "links", "symlinks can be followed only in local, SFTP and FTP sources; omit this option")
-	case s.Perms && !(source.HasModes() && destination.HasModes()):
+	case s.Perms && !bothHaveModes:
 		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders and SFTP servers; omit this option")
 	}
 	return nil

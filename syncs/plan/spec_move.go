@@ -57,7 +57,8 @@ func normalizeArchiveDir(s *Spec) *errcode.Error {
 	}
 	source := s.Template.Source
 	destination := s.Template.Destination
-	amongCopies := overlap(archive, destination.Place) || (s.BackupDir != "" && overlap(archive, place.Of(s.BackupDir)))
+	amongBackups := s.BackupDir != "" && overlap(archive, place.Of(s.BackupDir))
+	amongCopies := overlap(archive, destination.Place) || amongBackups
 	switch {
 	case archive.Scheme() != source.Scheme() || archive.Host() != source.Host():
 		return errcode.Invalid(errcode.DestInvalid, field, "archive folder must be on the same server or bucket as the source")
@@ -79,8 +80,9 @@ func (s *Spec) Stability() request.Stability {
 func checkStableFor(s *Spec) *errcode.Error { return s.Stability().Check("stable_for") }
 
 func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Error {
+	dropsArchive := s.ArchiveDir != "" && next.ArchiveDir == ""
 	switch {
-	case s.ArchiveDir != "" && next.ArchiveDir == "" && !named("remove_source"):
+	case dropsArchive && !named("remove_source"):
 		return errcode.Invalid(errcode.Field, "archive_dir",
 			"source files would be deleted without an archive folder; confirm with --remove-source, or keep them with --remove-source=false")
 	case next.ArchiveDir != "" && !next.RemoveSource && named("remove_source") && !named("archive_dir"):
@@ -95,7 +97,8 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 	// the old default could make a move overwrite the only copy of a file, or make an ordinary sync fail on every
 	// changed file.
 	kindMayChange := moves || next.Outbox || s.IsFeed()
-	if kindMayChange && !named("if_exists") && s.IfExists == s.defaultIfExists() {
+	usesDefault := !named("if_exists") && s.IfExists == s.defaultIfExists()
+	if kindMayChange && usesDefault {
 		next.IfExists = ""
 	}
 	return nil
@@ -111,7 +114,8 @@ func (s *Spec) defaultIfExists() request.IfExists {
 // mayHaveRecipient reports whether another program may remove the copied files from the destination.
 func (s *Spec) mayHaveRecipient() bool {
 	automated := s.Task != nil || s.HasSchedule()
-	return s.Outbox || (s.RemoveSource && automated)
+	handsOver := s.RemoveSource && automated
+	return s.Outbox || handsOver
 }
 
 // AwaitsEvents reports whether s must wait for each notification to be delivered before moving more files, because the recipient

@@ -17,7 +17,8 @@ type Observation struct {
 // SourceChanged reports whether a source file changed between two observations.
 func (r *Rules) SourceChanged(before, now content.Version) bool {
 	// A file server may report different ETags for the same file in a listing and in a download.
-	if !r.SourceScheme.HasBuckets() && before.Kind == content.Regular && !before.Same(&now) {
+	tagMayVary := !r.SourceScheme.HasBuckets() && before.Kind == content.Regular
+	if tagMayVary && !before.Same(&now) {
 		before.ETag = ""
 	}
 	return before.Compare(&now) == content.Unequal

@@ -60,7 +60,8 @@ func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 			entries[i].planRemoval()
 			changed = true
 		}
-		if e.Action != NoAction || e.Source == nil || !triesAgain(&e, step) {
+		ended := e.Action == NoAction && e.Source != nil
+		if !ended || !triesAgain(&e, step) {
 			continue
 		}
 		if again, _ := r.Decide(e.Path, e.Source, e.Destination, &e); again.Action != NoAction || step == StepStable {
@@ -96,5 +97,6 @@ func triesAgain(e *Entry, step Step) bool {
 func (e *Entry) MayNeedTransfer() bool {
 	pending := e.Action != NoAction && e.Action != Delete
 	waiting := triesAgain(e, StepStable) || triesAgain(e, StepUnblock)
-	return (pending || waiting) && e.Size() > LargeFile
+	mayBeCopied := pending || waiting
+	return mayBeCopied && e.Size() > LargeFile
 }

@@ -44,16 +44,19 @@ func (s *Spec) AfterFailure() *Spec {
 // protectLaterChanges keeps a resumed sync from undoing changes that were made to a copy in the meantime.
 func (r *Rules) protectLaterChanges(e, last *Entry) {
 	seen := r.Submission.Resumed && last != nil && last.Run >= r.Submission.FirstRun
-	if !seen || e.Source == nil || e.Action == NoAction || r.DeliversOnce() {
+	mayWrite := e.Source != nil && e.Action != NoAction
+	if !seen || !mayWrite || r.DeliversOnce() {
 		return
 	}
 	failedWith := func(code errcode.Code) bool {
-		return last.Outcome == Failed && last.Err != nil && last.Err.Code == code
+		return last.Outcome == Failed && last.Err.HasCode(code)
 	}
-	delivered := e.Synced != nil && (last.IsInSync() || last.Outcome == Skipped)
+	settled := last.IsInSync() || last.Outcome == Skipped
+	delivered := e.Synced != nil && settled
 	missing := e.Destination == nil && e.Synced != nil && e.Synced.Source.Compare(e.Source) != content.Unequal
+	copiedAgain := delivered && last.Outcome == Repaired
 	switch {
-	case missing && (failedWith(errcode.DestEmptied) || (delivered && last.Outcome == Repaired)):
+	case missing && (failedWith(errcode.DestEmptied) || copiedAgain):
 		// Another program keeps removing the copy. Fail rather than delivering the same file again on every retry.
 		e.Fail(errcode.Errorf(errcode.DestEmptied, "destination file disappeared twice; "+
 			"run the command again to copy it, or use 'godwit sync --outbox' if a program collects the files"))

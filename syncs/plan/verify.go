@@ -49,12 +49,13 @@ func Audit(rules *Rules, destination iter.Seq[File], index iter.Seq2[[]Entry, er
 
 func (e *Entry) audit(found *content.Version, read bool) {
 	was := &e.Synced.Destination
+	readsContent := read && found.IsRegular()
 	switch {
 	case found == nil:
 		e.Fail(errcode.Errorf(errcode.DestMissing, "the file is missing"))
 	case !mayBeEqual(was, found):
 		e.Fail(errcode.Errorf(errcode.DestChanged, "size, type or symlink target changed"))
-	case was.Same(found) && (!read || found.Kind != content.Regular):
+	case was.Same(found) && !readsContent:
 	case e.Synced.HasCRC64 && (read || !showsModification(was, found)):
 		e.Action = Verify
 	case !was.Same(found) && was.Comparable() && found.Comparable():

@@ -79,7 +79,10 @@ func (p *planner) list(ctx context.Context, itself bool) error {
 }
 
 func (p *planner) skipsFolder(name string) bool {
-	return strings.HasSuffix(name, "/") && (p.filter.SkipsFolder(name) || p.wildcard.SkipsFolder(name))
+	if !strings.HasSuffix(name, "/") {
+		return false
+	}
+	return p.filter.SkipsFolder(name) || p.wildcard.SkipsFolder(name)
 }
 
 // matchesFolder reports whether the wildcard matches a folder or one of its ancestors. As in a shell, a/* does not

@@ -146,7 +146,8 @@ func (r *remover) checkPath(info backend.Info, name string) error {
 		return errcode.Errorf(errcode.PathDenied, "path contains godwit's state or keys, or belongs to another namespace")
 	}
 	checked := filetree.WithoutSlash(r.tree.At(name)).URL()
-	if r.tree.Local != nil && !info.Dir && info.Version().Kind == content.Link {
+	isLink := !info.Dir && info.Version().Kind == content.Link
+	if r.tree.Local != nil && isLink {
 		checked, _ = place.ParentURL(checked)
 	}
 	if e := r.rules(checked); e != nil {

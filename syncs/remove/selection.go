@@ -101,7 +101,8 @@ func (s Selection) namesFiles() bool {
 	rest := s.Wildcard
 	rest.Files = nil
 	isFiltered := rest.Restricts() || s.Spec.Filter.Restricts()
-	return !isFiltered && !s.Recursive && !s.Wildcard.ListsFolders()
+	descends := s.Recursive || s.Wildcard.ListsFolders()
+	return !isFiltered && !descends
 }
 
 // lookUpFiles sends the named files without listing their folders, which may be huge. Like a listing, it omits those

@@ -60,7 +60,8 @@ func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Ver
 	// Some file systems have no modes, and only the owner of a file may change its mode or time.
 	if mode != v.Mode {
 		err := x.Local.Chmod(ctx, x.At(e.Path), fs.FileMode(mode))
-		if err != nil && a.rules.Perms && !backend.IsMissing(err) {
+		failed := err != nil && !backend.IsMissing(err)
+		if failed && a.rules.Perms {
 			return v, err
 		}
 	}
@@ -135,7 +136,8 @@ func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *plan.Entry, v
 	// changing the time requires copying the object and may create a new version.
 	adopts := e.Synced == nil && x.Scheme.ServesFiles() && !modified.IsZero() && !v.SameTime(&content.Version{ModTime: modified})
 	updates := a.rules.MayReplace() && isNewTime(e, modified)
-	if !ok || !(adopts || updates) {
+	setsTime := adopts || updates
+	if !ok || !setsTime {
 		return v, nil
 	}
 	if v.ETag == "" {

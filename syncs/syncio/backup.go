@@ -54,7 +54,7 @@ func (b *backupMaker) backUp(ctx context.Context, file string, listed content.Ki
 		return b.backUpAs(ctx, file, listed, v, path) // a name with an extra suffix would not be recognized as a backup
 	}
 	err = b.backUpAs(ctx, file, listed, v, path)
-	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
+	if !failsOneFile(err) {
 		return err
 	}
 	if free := b.backup.besideObstacles(ctx, path, backend.IsPathTaken(backend.AsError(err))); free != path {
@@ -77,11 +77,13 @@ func (b *backupMaker) backupPath(ctx context.Context, file string, v *content.Ve
 		if there == nil {
 			return path, backupFailed(path, err)
 		}
-		if there.Kind != content.Regular || v.Kind != content.Regular || there.Size != v.Size {
+		bothRegular := there.Kind == content.Regular && v.Kind == content.Regular
+		if !bothRegular || there.Size != v.Size {
 			continue
 		}
 		proof, err := filemove.FindCopy(ctx, b.destination.movable(file), b.backup.movable(path))
-		if proof != nil || (err != nil && !errcode.Has(err, errcode.DestExists)) {
+		failed := err != nil && !errcode.Has(err, errcode.DestExists)
+		if proof != nil || failed {
 			return "", err
 		}
 	}

@@ -112,7 +112,7 @@ func (p *pair) flushCopy(ctx context.Context, path string) error {
 
 func (deliverer) explainUnreadable(err error) error {
 	aboutContent := errcode.Has(err, errcode.Mismatch) || errcode.Has(err, errcode.SourceChanged) || errors.Is(err, backend.ErrUnfinished)
-	if backend.IsMissing(err) || !filetree.IsRefused(err) || aboutContent {
+	if !filetree.IsDenied(err) || aboutContent {
 		return err
 	}
 	return filemove.Unreadable(err)

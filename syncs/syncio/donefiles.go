@@ -27,12 +27,17 @@ func (l *Lister) FindDoneFiles(ctx context.Context, paths []string) (map[string]
 	unfiltered.rules = &plan.Rules{}
 	found := make(map[string]plan.File, len(paths))
 	for _, f := range unfiltered.statAll(ctx, l.source, paths) {
-		if f.Err != nil && (f.Path == "" || f.Err.Code.Retryable()) {
+		if failsLookup(f.Path, f.Err) {
 			return nil, f.Err
 		}
 		found[f.Path] = f
 	}
 	return found, nil
+}
+
+// failsLookup reports whether err, which may be nil, fails the whole lookup and not only the file at path.
+func failsLookup(path string, err *errcode.Error) bool {
+	return err != nil && (path == "" || err.Code.Retryable())
 }
 
 // ListSpan is like [Lister.ListSource] for a range of paths.
@@ -99,7 +104,7 @@ func (deliverer) checkDoneFiles(ctx context.Context, l *Lister, found map[string
 	for _, existing := range l.statAll(ctx, l.destination, paths) {
 		f := found[existing.Path]
 		f.Err = l.checkRoom(ctx, &f, &existing)
-		if f.Err != nil && (existing.Path == "" || f.Err.Code.Retryable()) {
+		if failsLookup(existing.Path, f.Err) {
 			return f.Err
 		}
 		found[existing.Path] = f

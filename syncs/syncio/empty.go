@@ -53,12 +53,18 @@ func (f *Folders) Copy(ctx context.Context, copied iter.Seq[string]) []plan.Fold
 		if err := f.createFolder(ctx, folder, have.links); err != nil {
 			e := backend.AsError(err)
 			folderErrs = append(folderErrs, plan.FolderError{Folder: folder, AtDestination: true, Err: e})
-			if filetree.StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
+			if mustGiveUp(ctx, folderErrs) {
 				break
 			}
 		}
 	}
 	return folderErrs
+}
+
+// mustGiveUp reports whether the remaining folders are skipped after the last of folderErrs.
+func mustGiveUp(ctx context.Context, folderErrs []plan.FolderError) bool {
+	last := folderErrs[len(folderErrs)-1]
+	return filetree.StopsRun(last.Err) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors
 }
 
 // createFolder creates a folder at the destination, unless its path goes through one of the symlinks in links.

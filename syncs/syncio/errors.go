@@ -4,7 +4,9 @@ import (
 	"context"
 	"net/http"
 
+	"godwit/storage/backend"
 	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
 	"godwit/transfer/errcode"
 )
 
@@ -18,6 +20,11 @@ func (s *Syncer) explainRefusal(e *errcode.Error) *errcode.Error {
 	explained.Message += "; other files succeeded, so if the credentials are valid for this one, the server may be limiting requests: " +
 		"raise its limit, or pass a low --connections, such as 2"
 	return &explained
+}
+
+// failsOneFile reports whether err, which may be nil, neither stops the run nor affects all files.
+func failsOneFile(err error) bool {
+	return err != nil && !filework.IsStop(err) && !filetree.ConcernsAll(backend.AsError(err))
 }
 
 // ConcernsRun reports whether err affects every file in the run. err is the error that a large file failed with after

@@ -89,7 +89,8 @@ func (x *side) takesFolderModes(model *side) bool {
 	if !x.supportsModes() || !model.supportsModes() {
 		return false
 	}
-	return x.holdsBackups || (x.Scheme.HasModes() && model.Scheme.HasModes())
+	bothHaveModes := x.Scheme.HasModes() && model.Scheme.HasModes()
+	return x.holdsBackups || bothHaveModes
 }
 
 func (x *side) supportsModes() bool {
@@ -193,7 +194,8 @@ func (x *side) chmodFolder(ctx context.Context, folder string, mode fs.FileMode)
 	} else {
 		err = x.Local.ChmodFolder(ctx, x.At(folder), mode)
 	}
-	if folder == "" && (errors.Is(err, fs.ErrPermission) || errcode.Has(err, errcode.Status)) {
+	denied := errors.Is(err, fs.ErrPermission) || errcode.Has(err, errcode.Status)
+	if folder == "" && denied {
 		return nil
 	}
 	return err

@@ -16,7 +16,8 @@ import (
 func (c *copier) confirmKey(ctx context.Context, e *plan.Entry) {
 	hasEmptyName := strings.HasPrefix(e.Path, "/") || strings.Contains(e.Path, "//")
 	written := e.Action == plan.NoAction && e.Outcome >= plan.New && e.Outcome <= plan.Repaired
-	if !hasEmptyName || !written || c.learned.keepsSlashes.Load() {
+	mayBeRenamed := hasEmptyName && written
+	if !mayBeRenamed || c.learned.keepsSlashes.Load() {
 		return
 	}
 	for info, err := range c.destination.ListOnly(ctx, []string{e.Path}) {

@@ -72,7 +72,8 @@ func (s *Syncer) Overtaken(ctx context.Context, e *plan.Entry, guard Guard) erro
 // known. A returned error affects the whole run and leaves the entry pending.
 func (s *Syncer) Finish(ctx context.Context, e *plan.Entry, stored backend.Info) error {
 	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error {
-		if a.source.Growing && a.source.Local != nil && stored.Size < e.Source.Size { // truncated before its upload started
+		growsLocally := a.source.Growing && a.source.Local != nil
+		if growsLocally && stored.Size < e.Source.Size { // truncated before its upload started
 			return errcode.Shrunk(e.Source.Size, stored.Size)
 		}
 		written, err := a.copier.copied(ctx, e, stored)

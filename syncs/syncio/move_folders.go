@@ -12,7 +12,6 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/plan"
 	"godwit/transfer/content"
@@ -149,7 +148,8 @@ func (f *Folders) listSource(ctx context.Context) (map[string]bool, error) {
 
 // emptiesIntoBucket reports whether the run removes all empty source folders and its destination is a bucket.
 func (f *Folders) emptiesIntoBucket() bool {
-	return f.rules.RemoveSourceDirs && !f.rules.Filter.Restricts() && f.destination.Scheme.HasBuckets()
+	removesAll := f.rules.RemoveSourceDirs && !f.rules.Filter.Restricts()
+	return removesAll && f.destination.Scheme.HasBuckets()
 }
 
 // movesMarkers reports whether the run moves files between buckets and removes empty source folders, in which case it
@@ -206,7 +206,7 @@ func (f *Folders) copyMarkers(ctx context.Context) []plan.FolderError {
 		}
 		e := backend.AsError(err)
 		folderErrs = append(folderErrs, plan.FolderError{Folder: folder, AtDestination: true, Err: e})
-		if filetree.StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
+		if mustGiveUp(ctx, folderErrs) {
 			break
 		}
 	}

@@ -23,7 +23,8 @@ func (c *copier) inherit(ctx context.Context, e *plan.Entry, to *filecopy.Target
 		return nil
 	}
 	err := filecopy.Inherit(ctx, c.source.file(e.Path, e.Source), to)
-	c.keptAll = to.HasAll || (c.keptAll && !c.destination.Scheme.HasBuckets())
+	stillKeptAll := c.keptAll && !c.destination.Scheme.HasBuckets()
+	c.keptAll = to.HasAll || stillKeptAll
 	return err
 }
 
@@ -62,7 +63,7 @@ func (c *copier) keepingAttributes(ctx context.Context, e *plan.Entry, action fu
 		// The copy was written to an outbox, and the attribute check was interrupted or found no file. The recipient may
 		// collect the copy before the next attempt, which would then send the file again. So in an outbox, fail only if the
 		// copy is known to be missing its attributes. See TestMoveModelWithPausedOutbox in actors/syncactor.
-		inconclusive := ctx.Err() != nil || backend.IsMissing(err) || !filetree.IsRefused(err)
+		inconclusive := ctx.Err() != nil || !filetree.IsDenied(err)
 		if c.rules.Outbox && inconclusive {
 			return nil
 		}

@@ -144,7 +144,8 @@ func (r *sourceRemover) restore(ctx context.Context, e *plan.Entry) error {
 	if err != nil {
 		return err
 	}
-	if name == "" || (e.Synced != nil && name == path.Base(original)) {
+	hasOwnEntry := e.Synced != nil && name == path.Base(original)
+	if name == "" || hasOwnEntry {
 		e.Outcome = plan.Ignored
 	}
 	e.Succeed(e.Outcome, nil)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"godwit/storage/backend"
-	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
 	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
@@ -15,7 +14,7 @@ import (
 // explainObstacle returns a specific error if a write failed because of a conflicting destination file or folder, and
 // err otherwise. Each kind of server reports that case differently.
 func (p *preparer) explainObstacle(ctx context.Context, e *plan.Entry, err error) error {
-	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
+	if !failsOneFile(err) {
 		return err
 	}
 	if cause := backend.AsError(err); backend.IsPathTaken(cause) {
@@ -98,7 +97,8 @@ func (p *preparer) removeEmptyFolders(ctx context.Context, folder string) error 
 	var partials []string
 	opts := backend.ListOptions{Recursive: true, Folders: true, Probes: true}
 	opts.Temporary = func(name string) {
-		if removes && p.rules.Delete != "" && path.Ext(name) != ".godwit-old" { // .godwit-old is a file whose replacement was interrupted
+		deletable := p.rules.Delete != "" && path.Ext(name) != ".godwit-old" // a file whose replacement was interrupted is kept
+		if removes && deletable {
 			partials = append(partials, path.Join(folder, name))
 		}
 	}

@@ -152,7 +152,8 @@ func (r *reader) checkBeforeOpen(ctx context.Context, e *plan.Entry) error {
 // looksForObstacle reports whether to check a new file's path for conflicts before opening the source. It is limited to
 // SFTP sources, because it would slow down ordinary FTP servers.
 func (r *reader) looksForObstacle(e *plan.Entry) bool {
-	return r.source.Scheme.SSH && e.Destination == nil && !r.destination.Scheme.HasBuckets()
+	mayMeetFolder := e.Destination == nil && !r.destination.Scheme.HasBuckets()
+	return r.source.Scheme.SSH && mayMeetFolder
 }
 
 // checkedFolder returns the folder that must be checked for write access before the entry is copied.

@@ -92,7 +92,8 @@ func (o *OverlapCheck) CheckPage(ctx context.Context, guard Guard, entries []pla
 
 // sharesServer reports whether two sides are on the same file server.
 func (x *side) sharesServer(other *side) bool {
-	return x.Scheme.ServesFiles() && other.Scheme.ServesFiles() && x.Root.Host() == other.Root.Host()
+	onFileServers := x.Scheme.ServesFiles() && other.Scheme.ServesFiles()
+	return onFileServers && x.Root.Host() == other.Root.Host()
 }
 
 // checkServerLinks rejects a destination or backup folder that overlaps the source through a symlink on their server.

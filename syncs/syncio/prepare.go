@@ -27,7 +27,8 @@ func (p *preparer) makeRoom(ctx context.Context, e *plan.Entry, maybeWritten boo
 		return errcode.Errorf(errcode.DestExists, "the destination is a device, a pipe or a socket")
 	}
 	x := p.destination
-	if !p.rules.Backups && (x.Local == nil || e.Destination.Kind != content.Link) {
+	replacesLocalLink := x.Local != nil && e.Destination.Kind == content.Link
+	if !p.rules.Backups && !replacesLocalLink {
 		return nil
 	}
 	now, err := x.Stat(ctx, e.Path)
@@ -42,7 +43,8 @@ func (p *preparer) makeRoom(ctx context.Context, e *plan.Entry, maybeWritten boo
 			return err
 		}
 	}
-	if x.Local != nil && now.Kind == content.Link && e.Source.Kind != content.Link {
+	fileReplacesLink := now.Kind == content.Link && e.Source.Kind != content.Link
+	if x.Local != nil && fileReplacesLink {
 		return x.Local.Unlink(ctx, x.At(e.Path))
 	}
 	return nil

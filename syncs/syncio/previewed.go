@@ -5,7 +5,6 @@ import (
 
 	"godwit/syncs/filetree"
 	"godwit/syncs/plan"
-	"godwit/transfer/content"
 )
 
 // checkPreviewed returns an error if the run is restricted to what a preview showed and the entry's action would
@@ -23,7 +22,7 @@ func (p *pair) checkPreviewed(ctx context.Context, e *plan.Entry, shown plan.Pre
 		return refusal
 	case refusal != nil:
 		return refusal
-	case e.Action != plan.Copy || e.Destination == nil || e.Destination.Kind != content.Regular:
+	case e.Action != plan.Copy || !e.Destination.IsRegular():
 		return nil
 	}
 	// Check that the destination file is still the one that was listed. The listing may be hours old, and most backends

@@ -3,7 +3,6 @@ package syncio
 import (
 	"context"
 
-	"godwit/storage/backend"
 	"godwit/syncs/filetree"
 	"godwit/syncs/plan"
 )
@@ -25,7 +24,7 @@ func (v *verifier) recheck(ctx context.Context, e *plan.Entry) error {
 	there, err := v.reader.readDestination(ctx, e.Path, e.Synced.Destination.Size)
 	e.ComparedBytes += there.Version.Size
 	switch {
-	case err != nil && !backend.IsMissing(err) && filetree.IsRefused(err):
+	case err != nil && filetree.IsDenied(err):
 		// The server accepts uploads but not downloads, so only the version can be checked.
 		was.RecentDestination = false
 	case err != nil:
@@ -41,7 +40,8 @@ func (v *verifier) recheck(ctx context.Context, e *plan.Entry) error {
 		was.RecentDestination = v.rules.InSync(was.Source, *e.Destination).RecentDestination
 	}
 	sameSource := was.Source.Same(e.Source) && !was.Recent
-	if sameSource && !v.rules.Unverified(e) && (was.HasCRC64 || err != nil) {
+	copyChecked := was.HasCRC64 || err != nil
+	if sameSource && !v.rules.Unverified(e) && copyChecked {
 		synced, err := v.policy.correctMode(ctx, v.attributes, e, &was)
 		if err == nil {
 			e.Succeed(e.Outcome, synced)

@@ -36,7 +36,8 @@ func (r *recovery) recover(ctx context.Context, e *plan.Entry) error {
 // are written again.
 func (r *recovery) findByToken(ctx context.Context, e *plan.Entry) error {
 	x := r.destination
-	if !x.Scheme.IsStore() || (e.Action != plan.Copy && e.Action != plan.Verify) || e.Source.Kind != content.Regular {
+	mayHaveWritten := e.Action == plan.Copy || e.Action == plan.Verify
+	if !x.Scheme.IsStore() || !mayHaveWritten || e.Source.Kind != content.Regular {
 		return nil
 	}
 	info, err := x.Backend.Stat(ctx, x.At(e.Path))
@@ -202,7 +203,8 @@ func (p *pair) discard(ctx context.Context, path string) error {
 // discardOne removes one temporary file. If a file server rejects the removal, the file stays; listings ignore it.
 func (p *pair) discardOne(ctx context.Context, to filecopy.Target) error {
 	err := filecopy.Discard(ctx, to)
-	if err != nil && p.destination.Local == nil && filetree.IsRefused(err) {
+	refused := err != nil && filetree.IsRefused(err)
+	if refused && p.destination.Local == nil {
 		return nil
 	}
 	return err

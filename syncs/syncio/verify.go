@@ -71,13 +71,15 @@ func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 func (v *verifier) decideExactly(ctx context.Context, e *plan.Entry) error {
 	decided := *e
 	v.rules.DecideExactly(&decided)
-	inSync := decided.Action == plan.NoAction && (decided.Outcome == plan.Unchanged || decided.Outcome == plan.Adopted)
+	foundEqual := decided.Outcome == plan.Unchanged || decided.Outcome == plan.Adopted
+	inSync := decided.Action == plan.NoAction && foundEqual
 	unrecorded := e.Synced == nil && (v.attempt.maybeWritten || v.rules.MayHide(e.Path))
 	// The files have the same size and time, but the index has no record of the copy. An interrupted attempt or a
 	// canceled run may have written it, and the source may have been rewritten within the same second. Accepting the
 	// copy by its time would keep the old content forever, so compare the content. See
 	// TestResumedRunDoesNotAdoptAFileByItsTime.
-	if inSync && unrecorded && e.Source.Kind == content.Regular {
+	acceptedByTime := inSync && unrecorded
+	if acceptedByTime && e.Source.Kind == content.Regular {
 		e.Action = plan.Verify
 		e.Outcome = plan.Adopted
 		return nil
@@ -104,14 +106,16 @@ func (v *verifier) verify(ctx context.Context, e *plan.Entry) error {
 		return v.compare(ctx, e, v.comparisonWithRecord(e))
 	}
 	showsNoChange := was == nil || was.Source.Coarse() || e.Source.Coarse() || !filetree.Exact(e.Destination)
-	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
+	mayAdopt := hashed || (showsNoChange && !thorough)
+	if !mustReadSource && mayAdopt {
 		return v.adopt(ctx, e)
 	}
 	// With --if-exists overwrite, cp compares files only to save a write. This source is too large to buffer and is on
 	// an SFTP or FTP server, which may delete it on read. If a comparison consumed it and the files differed, there
 	// would be nothing left to download, so copy it without comparing. See
 	// TestOverwritingCopyLeavesALargeFileToItsTransfer.
-	if v.rules.CompareMode == plan.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && e.Source.Size > plan.LargeFile {
+	mayBeLostOnRead := v.source.Scheme.ReadsUnchecked() && e.Source.Size > plan.LargeFile
+	if v.rules.CompareMode == plan.CompareOrOverwrite && mayBeLostOnRead {
 		v.rules.Differs(e)
 		return nil
 	}
@@ -160,7 +164,9 @@ func (v *verifier) compare(ctx context.Context, e *plan.Entry, c *comparison) er
 // returns nil. It returns any other error.
 func (v *verifier) differs(e *plan.Entry, err error) error {
 	hasNoContent := backend.IsMissing(err) || errors.Is(err, backend.ErrUnfinished)
-	if cause, ok := err.(*errcode.Error); hasNoContent || (ok && cause.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
+	cause, coded := err.(*errcode.Error) //nolint:errorlint // a reader returns it
+	mismatch := coded && cause.Code == errcode.Mismatch
+	if hasNoContent || mismatch {
 		v.rules.Differs(e)
 		return nil
 	}

@@ -44,7 +44,8 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 			return err
 		}
 	}
-	if x.Local != nil && !to.Replace && !to.TrustServer {
+	mustBeNew := !to.Replace && !to.TrustServer
+	if x.Local != nil && mustBeNew {
 		// Check for an existing file first. Without extended attributes, the backend would mistake a file with
 		// identical content for the result of an earlier attempt, even if its name is spelled differently and it is
 		// about to be deleted.
@@ -98,7 +99,8 @@ func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Dig
 	// The object in a bucket may come from an earlier attempt. Assume so whenever the source has changed since the
 	// listing, even if no earlier attempt is recorded, because the state store may have been rolled back.
 	changed := c.attempt.listed != nil && c.rules.SourceChanged(*c.attempt.listed, read.Version)
-	uncertain := (c.attempt.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
+	mayBeEarlier := c.attempt.maybeWritten || changed
+	uncertain := mayBeEarlier && x.Scheme.HasBuckets() && !info.HasCRC64
 	switch {
 	case info.ETag == "":
 		written, err := c.written(ctx, e.Path, read.Version.Size)
@@ -154,9 +156,11 @@ func (c *copier) lookAgain(ctx context.Context, e *plan.Entry) error {
 // isTruncated reports whether a file server published fewer bytes than were sent. A run's attempts share two temporary
 // names, so a delayed write may still truncate a file after it was checked.
 func (x *side) isTruncated(written content.Version, sent int64) bool {
-	hasSize := written.Size > 0 || (written.Size == 0 && !x.Scheme.SSH) // SFTP may report 0 for an unknown size
+	unknownSize := written.Size == 0 && x.Scheme.SSH // SFTP may report 0 for an unknown size
+	hasSize := written.Size >= 0 && !unknownSize
 	short := hasSize && written.Size < sent
-	return short && x.Scheme.ServesFiles() && !x.inPlace
+	usesTempName := x.Scheme.ServesFiles() && !x.inPlace
+	return short && usesTempName
 }
 
 // written returns the version of a file of the given size whose write the destination just confirmed. For an outbox it

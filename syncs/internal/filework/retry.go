@@ -103,7 +103,9 @@ func stopsAll(e *errcode.Error) bool { return filetree.ConcernsAll(e) || e.Retry
 // corrupt.
 func startsOver(err error) bool {
 	e := backend.AsError(err)
-	return !IsStop(err) && !stopsAll(e) && (e.Code.Class() == errcode.Restart || e.Code == errcode.Mismatch)
+	badContent := e.Code.Class() == errcode.Restart || e.Code == errcode.Mismatch
+	stops := IsStop(err) || stopsAll(e)
+	return badContent && !stops
 }
 
 func restartBackoff(failures int) time.Duration {
