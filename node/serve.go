@@ -27,7 +27,7 @@ const (
 func (n *Node) openAPI() error {
 	cfg := api.Config{
 		Engine:        n.engine,
-		Cluster:       &deadNodes{storeCheck: &storeCheck{engine: n.engine, node: n}},
+		Cluster:       &deadNodes{storeCheck: &storeCheck{engine: n.engine, node: n}, firstSeen: map[string]time.Time{}},
 		StoreError:    n.storeError,
 		CheckOptions:  n.checkOptions,
 		Sets:          n.engine,

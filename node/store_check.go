@@ -10,6 +10,7 @@ import (
 
 	"godwit/actors"
 	"godwit/cluster/placement"
+	"godwit/internal/panics"
 	"godwit/storage"
 )
 
@@ -30,9 +31,9 @@ func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
 	if !wantsStoreCheck(ctx) {
 		return c.engine.Nodes(ctx)
 	}
-	readable := c.start()
+	checked := panics.Start(ctx, c.check)
 	members, err := c.engine.Nodes(ctx)
-	if readable() {
+	if <-checked == nil {
 		return members, err
 	}
 	for i := range members {
@@ -53,26 +54,19 @@ func wantsStoreCheck(ctx context.Context) bool {
 	return ok && call.RequestHeader().Get("Godwit-Check-Store") != ""
 }
 
-// start begins a state store check and returns a function that waits for the result. Concurrent checks share a single
-// read, which also picks up rollbacks detected by other nodes.
-func (c *storeCheck) start() (readable func() bool) {
-	// Use a separate timer, because a read from a hung mount ignores its context.
-	timeout := time.After(storeCheckTimeout)
+// check reads the state store. Concurrent checks share a single read, which also picks up rollbacks detected by other
+// nodes.
+func (c *storeCheck) check() error {
 	read := c.reads.DoChan("", func() (any, error) {
 		ctx, cancel := context.WithTimeout(storage.WithPriority(c.node.killed, storage.PriorityLease), storeCheckTimeout)
 		defer cancel()
 		return nil, c.node.rollbacks.Refresh(ctx)
 	})
-	return func() bool {
-		if len(read) > 0 { // prefer an available result if the timeout also expired
-			timeout = nil
-		}
-		select {
-		case result := <-read:
-			return result.Err == nil
-		case <-timeout:
-			return false
-		}
+	select {
+	case result := <-read:
+		return result.Err
+	case <-time.After(storeCheckTimeout): // a read from a hung mount ignores its context
+		return context.DeadlineExceeded
 	}
 }
 
