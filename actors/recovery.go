@@ -28,8 +28,8 @@ type CheckpointFiles = rollback.Files
 // recovery implements [ownership.Recovery].
 type recovery struct {
 	*rollback.Detector
-	// journal and checkpoints are nil if the state store is a local folder. report, if not nil, is called when a
-	// rollback is detected.
+	// journal and checkpoints are nil if the state store is a local folder. report is called when a rollback is
+	// detected.
 	journal     *rollback.Journal
 	checkpoints *rollback.Checkpoints
 	report      func(key string)
@@ -56,9 +56,7 @@ func (s *System) newRecovery(cfg *Config) *recovery {
 func (r *recovery) Restore(ctx context.Context, key string) error {
 	defer r.Reset()
 	r.began.Store(new(time.Now()))
-	if r.report != nil {
-		r.report(key)
-	}
+	r.report(key)
 	if r.checkpoints == nil {
 		return nil
 	}
@@ -115,7 +113,5 @@ func (s *System) pagesOfRuns() pages.Objects {
 // no separate timer for that.
 func (s *System) onRenewed(lease LeasePosition) {
 	s.owners.Refresh()
-	if s.cfg.OnRenewed != nil {
-		s.cfg.OnRenewed(lease)
-	}
+	s.cfg.OnRenewed(lease)
 }

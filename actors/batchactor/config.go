@@ -38,14 +38,14 @@ type Config struct {
 	Memory    *admission.Memory
 	// Restriction returns the reason why a sync with this template must not copy files now, or "" if it may.
 	Restriction func(template *request.Spec) string
-	// HostRules returns the current per-host limits. It may be nil.
+	// HostRules returns the current per-host limits.
 	HostRules func() *hostlimit.Rules
-	// GateLimit describes the host limit that is delaying a job's requests, or returns "". It may be nil.
+	// GateLimit describes the host limit that is delaying a job's requests, or returns "".
 	GateLimit func(template *request.Spec) string
 	// Transfers runs the transfers that copy large files.
 	Transfers *children.Transfers
 	Traffic   TrafficMeter
-	// Transferred counts bytes for the transfer rates shown to users. It may be nil.
+	// Transferred counts bytes for the transfer rates shown to users.
 	Transferred func(namespace string, kind request.Kind, n int64)
 }
 
@@ -64,9 +64,7 @@ func (c *Config) NewSyncer(spec *plan.Spec, rules *plan.Rules) (*syncio.Syncer, 
 	}
 	syncer.Backoff = func(failures int) time.Duration { return batch.FileBackoff(failures, c.Random()) }
 	syncer.ReadClock = c.Links.Read
-	if c.HostRules != nil {
-		syncer.SetHostRules(c.HostRules())
-	}
+	syncer.SetHostRules(c.HostRules())
 	return syncer, nil
 }
 

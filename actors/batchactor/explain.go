@@ -33,11 +33,7 @@ func (a *batchActor) limits(whyNoSlot string) (limits []string) {
 		limits = append(limits, "small files are waiting for memory on this node (--memory-budget)")
 	}
 	t := &a.state.Spec.Template
-	gate := ""
-	if a.cfg.GateLimit != nil {
-		gate = a.cfg.GateLimit(t)
-	}
-	switch {
+	switch gate := a.cfg.GateLimit(t); {
 	case s.path.Throttled():
 		limits = append(limits, "the speed is limited by "+admission.DescribeLink(s.path.Slowest(), t))
 	case gate != "":

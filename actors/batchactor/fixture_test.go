@@ -32,6 +32,7 @@ import (
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -113,6 +114,9 @@ func (f *fixture) start() {
 		Links:       admission.NewLinks(),
 		Memory:      admission.NewMemory(backend.NewBufferPool(64 << 20)),
 		Restriction: func(*request.Spec) string { return "" },
+		HostRules:   func() *hostlimit.Rules { return nil },
+		GateLimit:   func(*request.Spec) string { return "" },
+		Transferred: func(string, request.Kind, int64) {},
 		Transfers:   f.engine.Transfers(),
 		Traffic:     unmetered{},
 	}

@@ -122,9 +122,7 @@ func (a *batchActor) pacer(s *slot) func(context.Context, int) error {
 	limit := NewRunLimit(t, a.cfg.Links.Now)
 	return func(c context.Context, n int) error {
 		count(ns, host, int64(n))
-		if a.cfg.Transferred != nil {
-			a.cfg.Transferred(ns, kind, int64(n))
-		}
+		a.cfg.Transferred(ns, kind, int64(n))
 		if err := limit.Wait(c, n); err != nil {
 			return err
 		}

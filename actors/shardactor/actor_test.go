@@ -153,6 +153,8 @@ func inShard(t *testing.T, test func(w *fixture)) {
 				Stores:      ends.Stores{Backends: actorstest.Backends(nil, nil)},
 				Postpone:    func(string) bool { return false },
 				Cordoned:    func() bool { return false },
+				Shortage:    func(*request.Spec) string { return "" },
+				Transferred: func(string, request.Kind, int64) {},
 				Publish:     func(string, *record.View) {},
 			},
 			Entities:    w.entities,

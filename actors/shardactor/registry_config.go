@@ -38,7 +38,7 @@ type RegistryConfig struct {
 	// HandoverGrace is how long transfers get to finish their parts when the node stops.
 	// RebalanceGrace applies instead when the node keeps running.
 	HandoverGrace, RebalanceGrace time.Duration
-	// Frozen reports whether workers may be blocked on an unresponsive file root. It may be nil.
+	// Frozen reports whether workers may be blocked on an unresponsive file root.
 	Frozen func() bool
 	// Failed is called when the node cannot continue.
 	Failed func(error)

@@ -86,7 +86,7 @@ type releaseDue struct {
 func (r *registry) onReleaseDue(ctx actor.Context, msg *releaseDue) {
 	switch {
 	case r.shards[msg.shard] != msg.run || msg.run.state != shardLeaving:
-	case time.Now().Before(msg.deadline) && (r.cfg.Frozen == nil || !r.cfg.Frozen()):
+	case time.Now().Before(msg.deadline) && !r.cfg.Frozen():
 		owner.SendLater(ctx, releaseCheck, msg)
 	default:
 		r.cfg.Logger.Warn("releasing shard without waiting for its jobs to stop", slog.Int("shard", msg.shard))

@@ -74,6 +74,7 @@ func inRegistryWith(t *testing.T, summarized bool, test func(w *testFixture)) {
 		w.registry = w.system.Root.Spawn(actor.PropsFromProducer(NewRegistry(&RegistryConfig{
 			Self: self, Alone: true, Records: w.records, Owners: &ownership.Directory{}, Admission: nobody, Meter: uncounted{}, Logger: quiet,
 			Failed: func(err error) { t.Error(err) },
+			Frozen: func() bool { return false },
 			Shards: func(_ ownership.Owner, parent *actor.PID) *Config {
 				entities := &entity.Config{Self: self, Records: w.records, NewScope: newScope, Retention: record.Retention{Period: 24 * time.Hour}}
 				w.retention = &entities.Retention
@@ -84,6 +85,8 @@ func inRegistryWith(t *testing.T, summarized bool, test func(w *testFixture)) {
 						Claims: claims, CallTimeout: time.Second, Spool: &spool.Spool{},
 						Postpone: func(string) bool { return false },
 						Publish:  func(string, *record.View) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
+						Shortage:    func(*request.Spec) string { return "" },
+						Transferred: func(string, request.Kind, int64) {},
 					},
 					Entities: entities, Groups: &groupactor.Config{Config: entities},
 					Completions: &completionactor.Config{Config: entities},

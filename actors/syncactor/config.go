@@ -23,7 +23,7 @@ type Config struct {
 	Checkpoints *rollback.Checkpoints
 	// Tracer creates spans for runs. It may be nil.
 	Tracer trace.Tracer
-	// Deleted, if not nil, is called after each run that deleted files or removed source files.
+	// Deleted is called after each run that deleted files or removed source files.
 	Deleted func(*syncs.RunEnd)
 }
 

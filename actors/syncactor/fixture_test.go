@@ -103,6 +103,9 @@ func (f *fixture) start() {
 		Links:       admission.NewLinks(),
 		Memory:      admission.NewMemory(backend.NewBufferPool(64 << 20)),
 		Restriction: func(*request.Spec) string { return "" },
+		HostRules:   func() *hostlimit.Rules { return nil },
+		GateLimit:   func(*request.Spec) string { return "" },
+		Transferred: func(string, request.Kind, int64) {},
 		Transfers:   &children.Transfers{Engine: noTransfers{}},
 		Traffic:     unmetered{},
 	}
@@ -112,6 +115,7 @@ func (f *fixture) start() {
 		Nodes:   func() int { return 1 },
 		Meter:   unmetered{},
 		Endings: &syncactor.Endings{},
+		Deleted: func(*syncs.RunEnd) {},
 	}
 	tasks := &taskactor.Config{
 		Config:   host.Config,

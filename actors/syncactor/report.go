@@ -24,7 +24,7 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) plan.Failure 
 		return cause
 	}
 	w.spans.End(run, cause.Err)
-	if (run.Counts.Done[plan.Deleted].Files > 0 || run.HasTakenSources()) && w.cfg.Deleted != nil {
+	if run.Counts.Done[plan.Deleted].Files > 0 || run.HasTakenSources() {
 		w.cfg.Deleted(end)
 	}
 	return cause

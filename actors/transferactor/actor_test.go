@@ -99,12 +99,14 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
 		Stores: ends.Stores{Backends: actorstest.Backends(source, map[string]backend.PartWriter{"file": objects})},
 		Spool:  &spool.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
-		Claims:   &ownership.Claims{Serves: func(ownership.Owner) bool { return true }},
-		NewScope: func() *owner.Scope { return owner.NewScope(t.Context()) },
-		Postpone: func(string) bool { return false },
-		Publish:  func(string, *record.View) {},
-		Cordoned: func() bool { return false },
-		Links:    admission.NewLinks(),
+		Claims:      &ownership.Claims{Serves: func(ownership.Owner) bool { return true }},
+		NewScope:    func() *owner.Scope { return owner.NewScope(t.Context()) },
+		Postpone:    func(string) bool { return false },
+		Publish:     func(string, *record.View) {},
+		Cordoned:    func() bool { return false },
+		Shortage:    func(*request.Spec) string { return "" },
+		Transferred: func(string, request.Kind, int64) {},
+		Links:       admission.NewLinks(),
 	}}
 	parent.cfg.LeaseIsLate = m.tick
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return parent }))

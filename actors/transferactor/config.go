@@ -45,7 +45,7 @@ type Config struct {
 	Resolver Resolver
 	Meter    Meter
 	Logger   *slog.Logger
-	// Transferred counts bytes for the transfer rates shown to users. It may be nil.
+	// Transferred counts bytes for the transfer rates shown to users.
 	Transferred func(namespace string, kind request.Kind, n int64)
 	// Tracer creates spans for transfers. It may be nil.
 	Tracer trace.Tracer
@@ -74,7 +74,7 @@ type Config struct {
 	Syncing chan struct{}
 	// Links holds the network link limits that all transfers share.
 	Links *admission.Links
-	// Shortage returns the resource that a transfer needs and this node is low on, or "". It may be nil.
+	// Shortage returns the resource that a transfer needs and this node is low on, or "".
 	Shortage func(spec *request.Spec) string
 	// Cordoned reports whether the node must not start new transfers.
 	Cordoned func() bool

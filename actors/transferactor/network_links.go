@@ -46,10 +46,8 @@ func (t *transferActor) decide() link.Decision {
 func (c *Config) decide(s *transfer.State) link.Decision {
 	spec := &s.Spec
 	now := c.Links.Now()
-	if c.Shortage != nil {
-		if why := c.Shortage(spec); why != "" {
-			return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
-		}
+	if why := c.Shortage(spec); why != "" {
+		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
 	}
 	if c.Cordoned() && !s.LastRanOn(c.Self.Node) {
 		why := "node " + c.Self.Node + " is cordoned and cannot start transfers; uncordon it or another node"

@@ -134,9 +134,7 @@ func (t *transferActor) counter(meter func(namespace, host string, n int64)) fun
 	kind := t.state.Spec.Kind()
 	return func(n int64) {
 		meter(t.namespace(), host, n)
-		if t.cfg.Transferred != nil {
-			t.cfg.Transferred(t.namespace(), kind, n)
-		}
+		t.cfg.Transferred(t.namespace(), kind, n)
 	}
 }
 

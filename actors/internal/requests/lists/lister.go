@@ -39,7 +39,7 @@ type Config struct {
 	Throughput *Throughput
 	// Recent caches listed transfers. It must be notified of every write to Records. It may be nil.
 	Recent *Recent
-	// Warnings returns the node's warning messages, keyed by name. It may be nil.
+	// Warnings returns the node's warning messages, keyed by name.
 	Warnings func() map[string]string
 	// Timeout is how long a list request waits for transfers that are moving between nodes.
 	Timeout time.Duration

@@ -106,8 +106,6 @@ func (l *Lister) ServeStatus(ctx context.Context, c *clusterpb.StatusCall) (*clu
 	for i, kind := range request.Kinds {
 		res.Rates[string(kind)] = l.cfg.Throughput.byKind[i].perSecond(ns)
 	}
-	if l.cfg.Warnings != nil {
-		res.Warnings = l.cfg.Warnings()
-	}
+	res.Warnings = l.cfg.Warnings()
 	return res, nil
 }

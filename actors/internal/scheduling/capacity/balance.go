@@ -31,7 +31,7 @@ type Balancer struct {
 	// Gossip is nil if jobs are placed by hashing alone.
 	Gossip admission.Gossip
 	// Constrained reports whether a resource shortage is delaying this node's transfers, and Congested whether its
-	// requests are queuing for the state store. Both may be nil.
+	// requests are queuing for the state store.
 	Constrained, Congested func() bool
 	// Short is called with true when this node gives up its shards because of a resource shortage, and with false when
 	// it recovers. It must not block.
@@ -59,20 +59,18 @@ func (b *Balancer) Balancing() *admission.Balancing {
 		MoveShards: b.moveShards,
 		Capacity: func() (int64, bool) {
 			rate, closed := b.Links.NodeRate()
-			return rate, closed || b.storeLags() || b.constrained()
+			return rate, closed || b.storeLags() || b.Constrained()
 		},
 		Transferred: b.Transferred,
-		Constrained: b.constrained,
+		Constrained: b.Constrained,
 		SetDegraded: b.Short,
 	}
 }
 
-func (b *Balancer) constrained() bool { return b.Constrained != nil && b.Constrained() }
-
 // storeLags reports whether the state store is unreachable or too slow for a shard move. A node that cannot reach the
 // store looks idle and would otherwise attract all jobs.
 func (b *Balancer) storeLags() bool {
-	return b.Owners.Lags(maxStoreLag) || time.Since(b.Lease.LastLate()) < maxStoreLag || (b.Congested != nil && b.Congested())
+	return b.Owners.Lags(maxStoreLag) || time.Since(b.Lease.LastLate()) < maxStoreLag || b.Congested()
 }
 
 // moveShards starts handing off shards to other nodes. It returns the shards that cannot be moved safely.

@@ -138,7 +138,7 @@ type LeaseConfig struct {
 	// Neither may block.
 	OnChanged func(Self)
 	OnRenewed func(Position)
-	// SealingKey, if not nil, returns the ID of the secrets encryption key, which is published in the lease.
+	// SealingKey returns the ID of the secrets encryption key, which is published in the lease.
 	SealingKey func() string
 	// OnFailed is called when the node cannot continue, because another process is using its name or the leases have
 	// disappeared from the store.
@@ -364,9 +364,7 @@ func (h *holder) renew(ctx actor.Context) {
 		h.next.Renewals++
 		h.next.Released = h.releasing
 		h.next.Running = h.running.IDs
-		if h.cfg.SealingKey != nil {
-			h.next.SealingKey = h.cfg.SealingKey()
-		}
+		h.next.SealingKey = h.cfg.SealingKey()
 		h.next.Idle = !h.releasing && !h.running.Busy && h.cfg.Guard.rest(idleRenewals*h.cfg.Renewal)
 		h.renewal = &renewal{
 			scope:   owner.NewScope(h.scope),
