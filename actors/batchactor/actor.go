@@ -131,7 +131,8 @@ func (a *batchActor) Load(ctx actor.Context, body []byte) error {
 	byCommand := record.LeftByCommand(a.Record.Envelope, a.cfg.Self.Node, true) // a running sync resumes its own batches
 	// Do not resume the batch on its own after a state store rollback. Its record may be out of date and lack a result
 	// that the parent sync has already recorded.
-	held := a.cfg.RolledBack() || (inherited && (a.cfg.OnDemand || byCommand))
+	waitsForRequest := a.cfg.OnDemand || byCommand
+	held := a.cfg.RolledBack() || (inherited && waitsForRequest)
 	a.report(batch.Recovered{Record: rec, Held: held})
 	return nil
 }

@@ -131,6 +131,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		opened = end.SourceOpened()
 	}
 	c.Entry.Opened = c.Entry.Opened || opened
+	replaces := c.Entry.Destination != nil && spec.ReplaceETag != ""
 	switch {
 	case err != nil && outage != nil && syncer.ConcernsRun(ctx, outage):
 		c.exhausted = true
@@ -145,7 +146,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		return err
 	case err != nil:
 		return syncer.FinishFailed(ctx, &c.Entry, backend.AsError(err))
-	case end.Phase == transfer.PhaseFailed && end.Err.Code == errcode.DestExists && c.Entry.Destination != nil && spec.ReplaceETag != "":
+	case end.Phase == transfer.PhaseFailed && end.Err.Code == errcode.DestExists && replaces:
 		return errOvertaken
 	case end.Phase == transfer.PhaseFailed && syncer.ConcernsRun(ctx, end.Err):
 		c.exhausted = true

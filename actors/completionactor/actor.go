@@ -278,7 +278,8 @@ func (a *aggregator) expiry() time.Time {
 	due := a.ExpiresAt(a.state.Finished)
 	last := a.state.Finished.Add(request.MaxKeep)
 	// If the user asked to keep a failed group, delay its deletion so that it can still be retried.
-	if a.state.Failed > 0 && a.state.Spec.Labels[request.KeepLabel] == "true" && last.After(due) {
+	kept := a.state.Failed > 0 && a.state.Spec.Labels[request.KeepLabel] == "true"
+	if kept && last.After(due) {
 		return last
 	}
 	return due

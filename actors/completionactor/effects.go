@@ -58,7 +58,8 @@ func (a *aggregator) startMembers(ctx actor.Context, ids []string) {
 		}
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, id string) {
 			phase, ok := known[id]
-			if err == nil && ok && phase != transfer.PhaseIdle {
+			started := ok && phase != transfer.PhaseIdle
+			if err == nil && started {
 				return
 			}
 			// An unlisted member may already be finished, because a node that runs inside a CLI command does not track
@@ -155,7 +156,7 @@ func (c *Config) command(ctx context.Context, id string, ev transfer.Event) erro
 func retryTransient(ctx context.Context, request func() error) error {
 	for {
 		err := request()
-		if err == nil || backend.AsError(record.AsOutage(err)).Code.Class() != errcode.Transient || retry.Sleep(ctx, entity.RetryInterval) != nil {
+		if !backend.IsTransient(record.AsOutage(err)) || retry.Sleep(ctx, entity.RetryInterval) != nil {
 			return err
 		}
 	}

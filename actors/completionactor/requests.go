@@ -111,13 +111,15 @@ func (a *aggregator) create(c createGroup, to *actor.PID) *errcode.Error {
 	if old := a.state.Spec.Task; replaces && asked.Spec.Task.LacksSecret() && old != nil && old.URL == asked.Spec.Task.URL {
 		asked.Spec.Task.Secret = old.Secret
 	}
+	isNew := !a.exists || replaces
+	underway := a.state.Phase != completion.PhaseOpen || len(a.state.Adopting) > 0
 	switch {
 	case err != nil:
 		return record.Quarantined(a.At, err)
-	case (!a.exists || replaces) && asked.Spec.Task.LacksSecret():
+	case isNew && asked.Spec.Task.LacksSecret():
 		return completionNotFound(a.At.ID)
 	case replaces:
-	case again && (a.state.Phase != completion.PhaseOpen || len(a.state.Adopting) > 0):
+	case again && underway:
 		return notEnded(&a.state)
 	case a.exists:
 		return a.repeatCreate(asked.Spec, again, to)

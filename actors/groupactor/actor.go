@@ -147,7 +147,8 @@ func (g *groupActor) OnIdle() (bool, time.Time) {
 }
 
 func (g *groupActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	if !g.exists && r.Op != message.OpCreate && r.Op != message.OpMember {
+	mayCreate := r.Op == message.OpCreate || r.Op == message.OpMember
+	if !g.exists && !mayCreate {
 		return groupNotFound(g.At.ID)
 	}
 	switch r.Op {

@@ -54,7 +54,9 @@ func (w *Store) readEnded(ctx context.Context, key string) (*recordpb.EndedPage,
 // retries temporary errors and write conflicts until ctx is done.
 func (w *Store) UpdateEnded(ctx context.Context, key string, shards map[uint32][]byte) error {
 	retryable := func(err error) bool {
-		return !LacksBody(err) && storage.KindOf(err) != storage.ErrInvalid && storage.KindOf(err) != storage.ErrFull
+		kind := storage.KindOf(err)
+		rejected := kind == storage.ErrInvalid || kind == storage.ErrFull
+		return !LacksBody(err) && !rejected
 	}
 	return retry.Do(ctx, retry.Soon(retry.Forever, retryable, w.Random), func() error { return w.updateEnded(ctx, key, shards) })
 }

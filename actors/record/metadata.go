@@ -11,7 +11,9 @@ import (
 // encodeMetadata encodes m, or returns nil if it is empty.
 func encodeMetadata(m *content.Metadata) *recordpb.Metadata {
 	header := cmp.Or(m.ContentType, m.ContentEncoding, m.ContentDisposition, m.ContentLanguage, m.CacheControl, m.Expires)
-	if header == "" && m.ModTime.IsZero() && !m.HasMode && len(m.User) == 0 {
+	hasAttributes := !m.ModTime.IsZero() || m.HasMode
+	hasHeaders := header != "" || len(m.User) > 0
+	if !hasHeaders && !hasAttributes {
 		return nil
 	}
 	out := &recordpb.Metadata{

@@ -89,7 +89,9 @@ func Decode(key string, raw []byte) (*Decoded, error) {
 		raw = d.envelope.GetBody()
 	}
 	err := proto.Unmarshal(raw, d.Body)
-	if set, isWarm := d.Body.(*recordpb.WarmSet); err != nil || (isWarm && len(set.GetSealed()) == 0) {
+	set, isWarm := d.Body.(*recordpb.WarmSet)
+	lacksSpec := isWarm && len(set.GetSealed()) == 0
+	if err != nil || lacksSpec {
 		return nil, errors.New("cannot decode record body")
 	}
 	return d, nil

@@ -24,7 +24,8 @@ func DecodeTeams(stored []byte) (*recordpb.Teams, error) {
 	m := &recordpb.Teams{}
 	err := proto.Unmarshal(stored, envelope)
 	sum := sha256.Sum256(envelope.GetBody())
-	if err != nil || !bytes.Equal(sum[:], envelope.GetChecksum()) || proto.Unmarshal(envelope.GetBody(), m) != nil {
+	intact := err == nil && bytes.Equal(sum[:], envelope.GetChecksum())
+	if !intact || proto.Unmarshal(envelope.GetBody(), m) != nil {
 		return nil, errcode.Errorf(errcode.StoreCorrupt, "namespace and token record %q is corrupt; restore it from a backup", TeamsKey)
 	}
 	return m, nil

@@ -150,7 +150,8 @@ func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 // isValid reports whether the sizes and part numbers of a content generation are non-negative. Negative sizes could
 // cause an incomplete file to be published.
 func isValid(g *recordpb.Generation) bool {
-	return g.GetSize() >= 0 && g.GetPartSize() >= 0 && !slices.ContainsFunc(g.GetParts(), func(p *recordpb.Part) bool {
+	validSizes := g.GetSize() >= 0 && g.GetPartSize() >= 0
+	return validSizes && !slices.ContainsFunc(g.GetParts(), func(p *recordpb.Part) bool {
 		return p.GetNumber() < 0 || p.GetSize() < 0
 	})
 }

@@ -171,10 +171,11 @@ func (s *shard) summarize(t *transferRow, version storage.Version) bool {
 // finished or does not exist. No summary is kept if it needs attention, so that the shard's next owner reads the full
 // record and sees the problem.
 func (s *shard) summarizeEntity(r *entityRow, msg *entity.Idle) {
+	summarizable := r.at.Kind == record.KindCompletion || r.at.Kind == record.KindTask
 	switch {
 	case msg.Absent, msg.NeedsAttention:
 		s.cfg.Index.RemoveEntity(r.at)
-	case (r.at.Kind == record.KindCompletion || r.at.Kind == record.KindTask) && !msg.Until.IsZero():
+	case summarizable && !msg.Until.IsZero():
 		s.cfg.Index.PutEntity(index.EntitySummary(r.at, r.expiry.Finished(), msg.Version))
 	}
 }

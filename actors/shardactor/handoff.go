@@ -79,7 +79,8 @@ func (s *shard) onPins(ctx actor.Context, msg *message.Pins) {
 
 // isHandingOff reports whether a planned move is in progress.
 func (s *shard) isHandingOff() bool {
-	return (s.handoff.step == handoffOpen || s.handoff.step == handoffClosed) && !s.leaving
+	begun := s.handoff.step == handoffOpen || s.handoff.step == handoffClosed
+	return begun && !s.leaving
 }
 
 func (s *shard) onCancelHandoff(ctx actor.Context) {
@@ -153,7 +154,8 @@ func (s *shard) pinnedBy() (by []record.Address) {
 		return nil
 	}
 	for _, of := range s.actors {
-		if of.address().Kind == record.KindBatch && (s.handoff.nodeStops || now.Before(s.handoff.balancedUntil)) {
+		skipsBatches := s.handoff.nodeStops || now.Before(s.handoff.balancedUntil)
+		if of.address().Kind == record.KindBatch && skipsBatches {
 			continue
 		}
 		if r := of.common(); r.pins && r.isActive() {

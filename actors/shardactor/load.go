@@ -157,7 +157,8 @@ func (s *shard) onListed(ctx actor.Context, msg *recordsListed) {
 
 // addRecord adds a transfer from its record, unless it is already known or was deleted.
 func (s *shard) addRecord(ctx actor.Context, l listed) {
-	if _, ok := s.transfers[l.entry.ID]; ok || (l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound) {
+	deleted := l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound
+	if _, ok := s.transfers[l.entry.ID]; ok || deleted {
 		return
 	}
 	t := &transferRow{row: row{fault: l.entry.Fault}}

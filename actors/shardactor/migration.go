@@ -2,6 +2,7 @@ package shardactor
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -44,7 +45,8 @@ func (r *registry) mayWait() bool {
 	self := r.topology.Member(r.self.Node)
 	// Ignore state store outages. Shards cannot be handed off during an outage, and the node loses its lease anyway if
 	// the outage lasts long.
-	return self != nil && (self.Impairment == "" || self.Impairment == placement.NoStore || self.Impairment == placement.NoRootAnywhere)
+	harmless := []placement.Impairment{"", placement.NoStore, placement.NoRootAnywhere}
+	return self != nil && slices.Contains(harmless, self.Impairment)
 }
 
 // moveShard hands off a shard to another node. If this node is healthy, it first waits for non-resumable jobs to finish.

@@ -102,7 +102,8 @@ func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 	if e.Group() == "" || t.otherOwner != nil || s.leaving {
 		return
 	}
-	if e.HasPermit && (!e.WantsSlot || e.NotBefore().After(time.Now())) {
+	waitsForSlot := e.WantsSlot && !e.NotBefore().After(time.Now())
+	if e.HasPermit && !waitsForSlot {
 		s.setPermit(t, false)
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: e.ID})
 	}

@@ -18,7 +18,7 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 	case t.otherOwner != nil || s.leaving:
 	case !e.Joined && !e.Terminal():
 		s.joinIfNeeded(ctx, t)
-	case e.WantsSlot && e.Group() != "" && !e.HasPermit:
+	case e.WantsSlot && t.lacksPermit():
 		s.reportToGroup(ctx, t)
 	case e.WantsSlot:
 		ctx.Send(s.cfg.Admission, &admission.Request{

@@ -166,7 +166,7 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 		t.followed.Store(&now)
 	}
 	switch {
-	case t.writing || (t.isActive() && !t.restarting):
+	case t.writing || t.hasLiveActor():
 		s.deliver(ctx, t, msg, sender)
 	case t.fault != nil:
 		ctx.Send(sender, &message.Result{View: unusable(t)})
@@ -213,7 +213,7 @@ type endRead struct {
 // is still running, it forwards the request instead, because a transfer must not appear finished before it has released
 // its destination.
 func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
-	if t := s.transfers[msg.get.ID]; t != nil && t.isActive() && !t.restarting {
+	if t := s.transfers[msg.get.ID]; t != nil && t.hasLiveActor() {
 		s.deliver(ctx, t, msg.get, ctx.Sender())
 		return
 	}

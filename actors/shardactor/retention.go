@@ -100,7 +100,9 @@ func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 		s.retention.deleting = true
 		s.scope.Go(ctx, func(c context.Context) any { return &sweepEnded{held: s.deleteInTurn(c, expired)} })
 	}
-	if again := time.Now().Add(sweepRetryDelay); len(expired) > 0 && (next.IsZero() || next.After(again)) {
+	again := time.Now().Add(sweepRetryDelay)
+	sooner := next.IsZero() || next.After(again)
+	if len(expired) > 0 && sooner {
 		next = again
 	}
 	if !next.IsZero() {
@@ -157,12 +159,14 @@ func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (found []*
 		default:
 			due = t.due(now, s.cfg.Entities.Retention)
 		}
-		overdue := due.Before(now) || (crowded && e.EndedBefore(now.Add(-s.cfg.Entities.Retention.Period)))
+		crowdedOut := crowded && e.EndedBefore(now.Add(-s.cfg.Entities.Retention.Period))
+		overdue := due.Before(now) || crowdedOut
 		if overdue && e.IsKept() {
 			overdue = false
 			due = now.Add(s.cfg.Entities.Retention.Period) // it is checked again then
 		}
-		if overdue && s.retention.held.ids[e.ID] && now.Before(s.retention.held.until) {
+		held := s.retention.held.ids[e.ID] && now.Before(s.retention.held.until)
+		if overdue && held {
 			overdue = false
 			due = s.retention.held.until
 		}

@@ -78,9 +78,13 @@ func isCompared(ctx context.Context, stores ends.Stores, t *transfer.State) bool
 	isRepeated := t.Spec.IfExists == request.IfExistsOverwrite || t.Spec.Refreshes()
 	isCostly := t.Spec.HasDerivedID() && t.Spec.Source.Scheme().OverNetwork() && t.Done() >= largeDownload
 	isWorthKeeping := isRepeated || isCostly
-	if !toFile || t.Phase != transfer.PhaseCompleted || !isWorthKeeping {
+	completedFile := toFile && t.Phase == transfer.PhaseCompleted
+	if !completedFile || !isWorthKeeping {
 		return false
 	}
 	there, err := stores.DestinationStore(&t.Spec).Stat(ctx, backend.At(t.Spec.Destination.URL()))
-	return err == nil && (there.Token == t.Gen.Token || there.ETag == t.Gen.Stored)
+	if err != nil {
+		return false
+	}
+	return there.Token == t.Gen.Token || there.ETag == t.Gen.Stored
 }

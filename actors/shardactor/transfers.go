@@ -48,6 +48,9 @@ func (t *transferRow) needsRead() bool {
 	return t.unverified || (t.pid == nil && record.IsUnreadable(t.fault))
 }
 
+// hasLiveActor reports whether the transfer has an actor that was not told to stop and has not crashed.
+func (t *transferRow) hasLiveActor() bool { return t.isActive() && !t.restarting }
+
 // edit replaces the entry with a copy, which may be modified until it is put into the index.
 func (t *transferRow) edit() *index.Entry {
 	t.entry = new(*t.entry)
@@ -131,8 +134,11 @@ func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 
 // mayStart reports whether the transfer is usable and has the permit of its group, if it needs one.
 func (t *transferRow) mayStart() bool {
-	return t.isUsable() && (t.entry.Group() == "" || t.entry.HasPermit)
+	return t.isUsable() && !t.lacksPermit()
 }
+
+// lacksPermit reports whether the transfer belongs to a group that has not permitted it to run.
+func (t *transferRow) lacksPermit() bool { return t.entry.Group() != "" && !t.entry.HasPermit }
 
 // onBroken tells a transfer that its URL appears to be dead, restarting its actor if it was stopped between attempts.
 func (s *shard) onBroken(ctx actor.Context, msg *admission.Broken) {
@@ -248,7 +254,8 @@ func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []messa
 	t.retried = false
 	// A transfer that finishes while queued still has a pending slot request. Withdraw it now, because releaseAll would
 	// not find the transfer later. See TestCanceledTransferWithdrawsItsRequest.
-	if t.purged || (t.entry.Terminal() && t.entry.Phase() != transfer.PhaseCompleted) {
+	unsuccessful := t.entry.Terminal() && t.entry.Phase() != transfer.PhaseCompleted
+	if t.purged || unsuccessful {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.id()})
 	}
 	if t.purged {

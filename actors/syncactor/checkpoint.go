@@ -35,7 +35,8 @@ type lastCheckpoint struct {
 // covers reports whether the last checkpoint is still good enough for run, so that no new one is needed. It is if the
 // run is at the same stage and either has planned no more files or is too large to checkpoint.
 func (c *lastCheckpoint) covers(run *syncs.Run) bool {
-	return c.step == run.Step && (c.planned == run.Table.Len() || c.tooLarge)
+	needsNoUpdate := c.planned == run.Table.Len() || c.tooLarge
+	return c.step == run.Step && needsNoUpdate
 }
 
 // cachedPages serves pages from a backup, and reads only the missing ones from the store.

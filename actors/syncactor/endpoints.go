@@ -108,7 +108,8 @@ func sampleIndex(ctx context.Context, store *pages.Store, index plan.Table, fold
 		}
 		for _, e := range page.Entries {
 			below := strings.HasPrefix(e.Path, folder)
-			if len(sample) == sampleSize || (!below && e.Path > folder) {
+			pastFolder := !below && e.Path > folder
+			if len(sample) == sampleSize || pastFolder {
 				return sample
 			}
 			if below && e.Synced != nil {

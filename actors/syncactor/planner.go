@@ -34,7 +34,8 @@ func (p *planner) all(ctx context.Context, first bool) iter.Seq2[*plan.Page, err
 			// Listings do not include the source folder itself. A move leaves emptied folders behind, which later runs must
 			// not deliver again.
 			isEmpty := err == nil && page.Next.Paths == 0 && len(page.FolderErrors) == 0
-			mayLackFolders := isEmpty || (err == nil && !p.lister.Folders)
+			omitsFolders := err == nil && !p.lister.Folders
+			mayLackFolders := isEmpty || omitsFolders
 			if first && p.rules.EmptyDirs && mayLackFolders {
 				page.Next.Findings.FoldersDiffer = true
 			}

@@ -16,7 +16,8 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) plan.Failure 
 	run := &end.Run
 	cause := w.causeOf(ctx, run)
 	level := slog.LevelInfo
-	if !run.DryRun && (run.Status == syncs.StatusFailed || run.Status == syncs.StatusIncomplete) {
+	failed := run.Status == syncs.StatusFailed || run.Status == syncs.StatusIncomplete
+	if !run.DryRun && failed {
 		level = slog.LevelWarn
 	}
 	w.cfg.Logger.LogAttrs(ctx, level, "sync finished", endAttrs(end, cause)...)

@@ -155,7 +155,8 @@ func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.Syn
 func (s *Requests) send(ctx context.Context, request message.EntityRequest, call *recordpb.SyncCall) (*syncs.State, error) {
 	call.Caller = caller.Name(ctx)
 	call.CallerUser = caller.User(ctx)
-	if s.OnDemand && !call.GetFollowed() && !call.GetKeepOrder() { // those are not requests of a user
+	byUser := !call.GetFollowed() && !call.GetKeepOrder()
+	if s.OnDemand && byUser {
 		s.interruptIfLapsed(ctx, &request)
 		request.NeedsOwnMounts = call.GetRun() || request.Op == message.OpRun
 	}

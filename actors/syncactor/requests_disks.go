@@ -63,7 +63,8 @@ func (s *Requests) checkInnerDisks(ctx context.Context, spec *plan.Spec, source 
 	selection := spec.Selection()
 	for _, point := range earlier.Last().Mounts {
 		folder, inside := strings.CutPrefix(point+"/", source+"/")
-		if !inside || folder == "" || selection.SkipsFolder(folder) || !syncio.IsUnmounted(point) {
+		isInner := inside && folder != ""
+		if !isInner || selection.SkipsFolder(folder) || !syncio.IsUnmounted(point) {
 			continue
 		}
 		sample := sampleIndex(ctx, s.pagesOf(earlier), earlier.Index, folder)

@@ -68,7 +68,8 @@ func (t *taskActor) Receive(ctx actor.Context) {
 	case *message.AskPins:
 		// If the shard is about to move and the task is still waiting for its turn to run, leave it to the shard's next
 		// owner. Starting it here could double the time needed to drain the node.
-		deferred := msg.Moving && (t.closed || t.awaited != nil)
+		waitsForTurn := t.closed || t.awaited != nil
+		deferred := msg.Moving && waitsForTurn
 		t.setClosed(ctx, msg.Closed || t.stopping || deferred)
 		msg.Respond(ctx, t.runs())
 	case *message.StopAll:

@@ -258,7 +258,8 @@ func (d *Deliverer) readMember(ctx context.Context, c *groups.Completion, id str
 func keepFailure(c *groups.Completion, t *transfer.State) {
 	failed := c.State.HadFailed(t.Spec.ID, t)
 	rolledBack := t.Phase == transfer.PhaseIdle && t.Spec.CompletionGroup == c.State.Spec.ID // see checkEnded
-	if failed && !rolledBack && t.Phase != transfer.PhaseFailed && t.Phase != transfer.PhaseCompleted {
+	hasResult := t.Phase == transfer.PhaseFailed || t.Phase == transfer.PhaseCompleted
+	if failed && !rolledBack && !hasResult {
 		t.Phase = transfer.PhaseFailed
 		t.Err = errcode.Errorf(errcode.Unsatisfied, "transfer failed, and did not complete before this event was sent")
 	}

@@ -129,9 +129,12 @@ func (n *newerCheck) beforePublishing(ctx context.Context, to *filecopy.Target) 
 // move checks that a move's source was not written after the transfer was submitted. If the move may be done by
 // renaming, it checks the destination too.
 func (n *newerCheck) move(ctx context.Context, src filemove.File, renames bool) error {
+	if n == nil {
+		return nil
+	}
 	// Skip uploads from a disk or bucket, which are already pinned to the source version seen at submission. If such an
 	// upload failed here, the next run of an hourly job could not cancel it.
-	if n == nil || (n.spec.Direction == request.Upload && !n.spec.BetweenServers()) {
+	if n.spec.Direction == request.Upload && !n.spec.BetweenServers() {
 		return nil
 	}
 	if !n.submission.Delayed && (!renames || !n.destinationSubmission().Delayed) {
@@ -166,7 +169,8 @@ func (n *newerCheck) ifTemporary(err error) error {
 	// waited in the queue, or if the status is 500 or 501. If the server really is down, the upload fails too, and the
 	// next attempt repeats the check.
 	status := backend.AsError(err).Status
-	if !n.submission.Delayed || status == http.StatusInternalServerError || status == http.StatusNotImplemented {
+	unsupported := status == http.StatusInternalServerError || status == http.StatusNotImplemented
+	if !n.submission.Delayed || unsupported {
 		return nil
 	}
 	return err

@@ -65,7 +65,8 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	p.run.AwaitSource(1)
 	refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
-	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // never name the file after a portal page
+	accepted := refusal == nil && err == nil && storeErr == nil
+	if p.spec.NameLater && accepted { // never name the file after a portal page
 		if e := p.cfg.Name(ctx, p.spec, p.submitted); e != nil {
 			return transfer.OpenFailed{Err: backend.AsError(e), Final: !backend.IsTransient(e)}
 		}

@@ -67,7 +67,8 @@ func (t *transferActor) abort(e transfer.Remove) func(context.Context) *errcode.
 		if err != nil && leaveToOthers {
 			return backend.StoreError(err)
 		}
-		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) || errcode.IsUnmounted(err) {
+		forbidden := errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress})
+		if forbidden || errcode.IsUnmounted(err) {
 			t.cfg.Logger.WarnContext(c, "failed to remove incomplete upload", slog.String("transfer", t.ID), slog.Any("error", err))
 			return nil
 		}

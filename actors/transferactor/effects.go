@@ -295,7 +295,8 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 			opts.Retry = true
 			up, err = store.Begin(c, to.At, opts)
 		}
-		if err == nil && inherited && mayHaveParts {
+		mayHaveOldParts := inherited && mayHaveParts
+		if err == nil && mayHaveOldParts {
 			up, err = withoutParts(c, store, up, to.At, opts)
 		}
 		if err != nil {

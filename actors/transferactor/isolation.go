@@ -95,7 +95,10 @@ func (t *transferActor) onIsolationSurvived(ctx actor.Context, msg *isolationSur
 // updateIsolation ends the transfer's isolated run, or stops waiting for one, if the transfer no longer needs to be
 // isolated.
 func (t *transferActor) updateIsolation() {
-	if _, needed := t.state.NextTrial(); t.takeover.isolation == nil || t.state.Suspicion.OnTrial || (needed && !t.takeover.isolation.begun) {
+	if t.takeover.isolation == nil || t.state.Suspicion.OnTrial {
+		return
+	}
+	if _, needed := t.state.NextTrial(); needed && !t.takeover.isolation.begun {
 		return
 	}
 	// Release the semaphore only after the pending record writes finish. Otherwise, if the next isolated transfer

@@ -79,12 +79,14 @@ func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource)
 	copied.Fresh = !e.Check && !e.Found
 	copied.Verified = e.Verified
 	etag := content.BareTag(t.state.Gen.Stored)
-	if copied.Fresh || (e.Check && etag != "" && dst.At.Scheme().IsStore()) {
+	mayCompareTag := e.Check && etag != "" && dst.At.Scheme().IsStore()
+	if copied.Fresh || mayCompareTag {
 		copied.Written = &content.Version{Size: t.state.Size(), ETag: etag}
 	}
 	mayBeMixed := copied.Fresh && t.state.MayMixVersions()
 	checkAttributes := t.attributeCheck()
-	setsTime := (t.state.Spec.RemoteTime || t.state.Spec.Destination.Scheme().ServesFiles()) && !e.Found
+	keepsTime := t.state.Spec.RemoteTime || t.state.Spec.Destination.Scheme().ServesFiles()
+	setsTime := keepsTime && !e.Found
 	probe := t.io.moveProbe
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil && copied.Fresh {

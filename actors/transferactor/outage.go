@@ -71,12 +71,13 @@ func (t *transferActor) longRetryReport(ev transfer.Event, before *transfer.Stat
 	_, flowing := ev.(transfer.Flowing)
 	outage := s.Err != nil && s.Outlasts(s.Err) && s.Phase != transfer.PhaseCompleted
 	ended := s.Phase.Terminal() && s.Phase != before.Phase && s.Phase != transfer.PhaseCanceled && !s.Skipped
+	attemptEnded := ended || s.Failures > before.Failures
 	switch {
 	case flowing:
 		return t.newReport(true)
 	case outage && s.Outages > before.Outages && !isLocal(s.Err.Code):
 		return t.outageReport(ev)
-	case !outage && (ended || s.Failures > before.Failures):
+	case !outage && attemptEnded:
 		return t.newReport(s.Phase == transfer.PhaseCompleted)
 	}
 	return nil
@@ -163,8 +164,9 @@ func (c *Config) canary(s *transfer.State) func(context.Context) bool {
 		if err != nil {
 			return false
 		}
-		_ = resp.Body.Close()                                            // the headers are enough
-		return (size >= 0 && resp.Size == size) || !resp.Redacted.Page() // any other web page may come from a portal
+		_ = resp.Body.Close() // the headers are enough
+		sameSize := size >= 0 && resp.Size == size
+		return sameSize || !resp.Redacted.Page() // any other web page may come from a portal
 	}
 }
 
@@ -208,7 +210,8 @@ func (t *transferActor) outageReport(ev transfer.Event) *admission.Attempt {
 func mayBeBrokenLink(err *errcode.Error, redirected bool) bool {
 	const badGateway, gatewayTimeout = 502, 504
 	if err.IsResponse() {
-		return err.MayConcernOneFile() || err.Status == badGateway || err.Status == gatewayTimeout
+		fromGateway := err.Status == badGateway || err.Status == gatewayTimeout
+		return err.MayConcernOneFile() || fromGateway
 	}
 	return err.Code == errcode.DNS || err.Code == errcode.TLSVerify || redirected
 }

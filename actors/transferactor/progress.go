@@ -160,7 +160,8 @@ func mayLoseAccess(req *backend.Request) bool {
 
 // onPreempt requeues a resumable transfer, keeping its progress.
 func (t *transferActor) onPreempt(ctx actor.Context, msg *admission.Preempt) {
-	if (msg.AnyPriority || t.state.Spec.Priority == request.PriorityLow) && t.resumable() {
+	yields := msg.AnyPriority || t.state.Spec.Priority == request.PriorityLow
+	if yields && t.resumable() {
 		_ = t.apply(ctx, transfer.Revoked{})
 	}
 }

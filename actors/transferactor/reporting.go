@@ -222,7 +222,8 @@ func (t *transferActor) view() *record.View {
 // showsOutflow reports whether progress is measured in bytes sent rather than bytes read. It returns false if a rate
 // limit applies, because filling the buffer may then take minutes, during which nothing is sent.
 func (t *transferActor) showsOutflow() bool {
-	sends := t.reporting.sendingRun == t.run || (!t.uploads() && t.state.Spec.SendsLocalFiles())
+	copiesLocalFiles := !t.uploads() && t.state.Spec.SendsLocalFiles()
+	sends := t.reporting.sendingRun == t.run || copiesLocalFiles
 	return sends && !t.run.Limited()
 }
 
@@ -243,7 +244,8 @@ func (t *transferActor) shownInFlight(s *transfer.State) int64 {
 	}
 	sameAttempt := s.Phase.Status() == string(transfer.PhaseRunning) && t.reporting.shown.attempts == s.Attempts && t.reporting.shown.restarts == s.Restarts
 	// An upload may read its content twice in one attempt, for example after a redirect.
-	if sameAttempt && (!t.uploads() || inFlight == 0) {
+	mayBeRereading := t.uploads() && inFlight != 0
+	if sameAttempt && !mayBeRereading {
 		inFlight = max(inFlight, t.reporting.shown.bytes-s.Done())
 	}
 	t.reporting.shown = shownPosition{s.Attempts, s.Restarts, s.Done() + inFlight}

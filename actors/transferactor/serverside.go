@@ -114,7 +114,8 @@ func hasOtherVersion(ctx context.Context, to *filecopy.Target) bool {
 		return false
 	}
 	there, err := to.Backend.Stat(ctx, to.At)
-	return errcode.IsMissing(err) || (err == nil && there.ETag != to.ReplaceETag)
+	replaced := err == nil && there.ETag != to.ReplaceETag
+	return errcode.IsMissing(err) || replaced
 }
 
 func copyFailed(err error) transfer.CopyFailed {

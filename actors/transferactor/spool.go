@@ -32,7 +32,8 @@ func (t *transferActor) spoolRemover() func(context.Context) error {
 // fails, it is retried when the transfer is deleted.
 func (t *transferActor) dropSource() func(context.Context) {
 	phase := t.state.Phase
-	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.stored.phase {
+	final := phase == transfer.PhaseCompleted || phase == transfer.PhaseCanceled
+	if !final || phase == t.stored.phase {
 		return func(context.Context) {}
 	}
 	remove := t.spoolRemover()

@@ -26,7 +26,8 @@ func (t *transferActor) checkAdvance(ctx actor.Context) {
 	}
 	last := t.progress.position
 	t.progress.position = position{t.run, t.state.Done() + t.run.InFlight()}
-	if last.run == t.run && t.progress.position.bytes > last.bytes && t.progress.position.bytes != t.state.Size() {
+	advanced := last.run == t.run && t.progress.position.bytes > last.bytes
+	if advanced && t.progress.position.bytes != t.state.Size() {
 		_ = t.apply(ctx, transfer.Advanced{})
 	}
 }

@@ -51,14 +51,16 @@ func (s *resultSearch) differs(info *backend.Info) bool {
 		crc = backend.CombineCRC64(crc, p.CRC64, p.Size)
 	}
 	otherSum := info.HasCRC64 && info.CRC64 != crc
-	return len(s.publishing) > 0 && (info.Size != size || otherSum)
+	otherContent := info.Size != size || otherSum
+	return len(s.publishing) > 0 && otherContent
 }
 
 // review replaces a failure event with ResultFound if the failure occurred because this transfer had already written
 // the destination file. It returns other events unchanged. s may be nil.
 func (s *resultSearch) review(ctx context.Context, ev transfer.Event) transfer.Event {
 	failed, _ := ev.(transfer.StoreFailed)
-	if s == nil || (!failed.Exists && !failed.UploadLost) {
+	mayBePublished := failed.Exists || failed.UploadLost
+	if s == nil || !mayBePublished {
 		return ev
 	}
 	info, err := s.store.Stat(ctx, s.at)

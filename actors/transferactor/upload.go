@@ -239,5 +239,6 @@ func (t *transferActor) discard(e transfer.Remove) func(context.Context) *errcod
 
 // hasRun reports whether a transfer already ran and made progress.
 func hasRun(s *transfer.State) bool {
-	return s.Gen.Number > 0 || (s.Session.Protocol != "" && s.Attempts > 0)
+	triedUpload := s.Session.Protocol != "" && s.Attempts > 0
+	return s.Gen.Number > 0 || triedUpload
 }

@@ -52,7 +52,10 @@ func (w *work) try(ctx context.Context, do func() error) error {
 // items on the host share, so that the others give up sooner.
 func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) error {
 	attempts := 0
-	retryable := func(err error) bool { return backend.IsTemporary(err) && (attempts < fewTries || !down.Load()) }
+	retryable := func(err error) bool {
+		givesUp := attempts >= fewTries && down.Load()
+		return backend.IsTemporary(err) && !givesUp
+	}
 	err := retry.Do(ctx, retry.Soon(w.spec.Download.Retries, retryable, w.Random), func() error {
 		attempts++
 		return do()

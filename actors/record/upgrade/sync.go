@@ -22,7 +22,8 @@ func Sync(s *syncs.State, b *recordpb.Sync) {
 		s.Queue()
 	}
 	// A move or feed that does not track its events may have left any of them undelivered.
-	if b.GetOpenEvents() == nil && s.Spec.DeliversOnce() && s.Spec.Task != nil {
+	announcesOnce := s.Spec.DeliversOnce() && s.Spec.Task != nil
+	if b.GetOpenEvents() == nil && announcesOnce {
 		for _, run := range slices.Backward(s.Runs) {
 			if run.TaskID != "" {
 				s.OpenEvents = append(s.OpenEvents, syncs.EventSeries{First: run.TaskID, Part: 1, NamesFiles: run.Counts.Arrived > 0})

@@ -209,7 +209,7 @@ func (a *Actor) Queue(effects ...any) { a.Pending = append(a.Pending, effects...
 
 // Step executes queued effects until the queue is empty or blocked.
 func (a *Actor) Step(ctx actor.Context) {
-	for a.owns && !a.awaiting && len(a.Pending) > 0 {
+	for a.mayStep() && len(a.Pending) > 0 {
 		next := a.Pending[0]
 		a.Pending = a.Pending[1:]
 		if f, ok := next.(*flush); ok {
@@ -226,10 +226,13 @@ func (a *Actor) Step(ctx actor.Context) {
 			ctx.Send(r.To, r.Make())
 		}
 	}
-	if a.owns && !a.awaiting && len(a.Pending) == 0 {
+	if a.mayStep() && len(a.Pending) == 0 {
 		a.logic.OnIdle(ctx, a.seen)
 	}
 }
+
+// mayStep reports whether the actor owns its record and is not waiting for an effect to finish.
+func (a *Actor) mayStep() bool { return a.owns && !a.awaiting }
 
 func (a *Actor) onResult(ctx actor.Context, msg *workResult) {
 	if msg.scope != a.Scope || msg.scope.Err() != nil {

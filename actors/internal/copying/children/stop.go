@@ -110,7 +110,8 @@ func (t *Transfers) remove(ctx context.Context, id string, keepPartial bool) err
 // store and would block the next job.
 func isWorthKeeping(s *transfer.State) bool {
 	if s.Phase == transfer.PhasePaused || s.Phase == transfer.PhaseFailed {
-		return s.Done() > 0 || (s.Phase == transfer.PhasePaused && s.MaybeBegun)
+		mayHaveUpload := s.Phase == transfer.PhasePaused && s.MaybeBegun
+		return s.Done() > 0 || mayHaveUpload
 	}
 	return !s.Phase.Terminal()
 }

@@ -7,7 +7,7 @@ import "time"
 func (f *fetcher) onAdvance(m advance) {
 	f.measure(m.worker)
 	next, ok := f.dispatcher.Advance(m.worker.id, m.part)
-	if other := f.workers[f.dispatcher.Holder(m.part+1)]; !ok && m.more && other != nil && !other.answered {
+	if !ok && m.more && f.awaitsResponse(m.part+1) {
 		f.held = append(f.held, m)
 		f.heldSince = time.Now()
 		return
@@ -22,12 +22,18 @@ func (f *fetcher) release(all bool) {
 	held := f.held
 	f.held = nil
 	for _, m := range held {
-		if other := f.workers[f.dispatcher.Holder(m.part+1)]; other != nil && !other.answered && !all {
+		if !all && f.awaitsResponse(m.part+1) {
 			f.held = append(f.held, m)
 			continue
 		}
 		f.reply(m, m.part+1, f.dispatcher.Take(m.worker.id, m.part+1))
 	}
+}
+
+// awaitsResponse reports whether a part is assigned to a worker that the server has not answered yet.
+func (f *fetcher) awaitsResponse(part int) bool {
+	w := f.workers[f.dispatcher.Holder(part)]
+	return w != nil && !w.answered
 }
 
 // working returns the number of workers that have received a response. Workers that are still waiting are excluded

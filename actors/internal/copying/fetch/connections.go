@@ -106,7 +106,8 @@ func (f *fetcher) maxWorkers() int { return f.withinShare(min(f.connectionLimit,
 func (f *fetcher) spareWorkers() int {
 	share := int(f.run.share.Load())
 	smallShare := share > 0 && share < f.connectionLimit+spareConnections
-	if f.Connections > 0 || f.tuner.Max() < f.connectionLimit || smallShare {
+	capped := f.Connections > 0 || f.tuner.Max() < f.connectionLimit
+	if capped || smallShare {
 		return 0
 	}
 	return spareConnections
@@ -117,10 +118,11 @@ func (f *fetcher) spareWorkers() int {
 func (f *fetcher) stopNewest() *worker {
 	var newest *worker
 	for _, w := range f.workers {
+		isNewer := newest == nil || w.id > newest.id
 		switch {
 		case w.retired.Load():
 			return w
-		case w.wanted.Load() < 0 && (newest == nil || w.id > newest.id):
+		case w.wanted.Load() < 0 && isNewer:
 			newest = w
 		}
 	}

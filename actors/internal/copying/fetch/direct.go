@@ -143,7 +143,8 @@ func (r *directReader) read(ctx context.Context, f *fetcher, w ReadRequest) []by
 	r.reading <- struct{}{}
 	defer func() { <-r.reading }()
 	for {
-		if (r.chunks == nil || r.next != w.Offset) && !r.ask(f, w) {
+		continues := r.chunks != nil && r.next == w.Offset
+		if !continues && !r.ask(f, w) {
 			return nil
 		}
 		select {

@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -273,8 +274,9 @@ func (f *fetcher) loop() {
 	}()
 	ticker := time.NewTicker(sampleInterval)
 	defer ticker.Stop()
+	oneConnection := f.connectionLimit == 1 || f.dispatcher.Outstanding() <= 1
 	switch {
-	case (f.connectionLimit == 1 || f.dispatcher.Outstanding() <= 1) && f.Readers == nil:
+	case oneConnection && f.Readers == nil:
 		ticker.Stop()
 	case f.run.latency.Load() > int64(sampleInterval):
 		ticker.Reset(firstSample)
@@ -423,7 +425,7 @@ func asError(err error) *errcode.Error {
 
 // concernsContent reports whether an error on one connection invalidates the data from all connections.
 func concernsContent(err *errcode.Error) bool {
-	return err.Code == errcode.SourceChanged || err.Code == errcode.WrongSize || err.Code == errcode.Mismatch
+	return slices.Contains([]errcode.Code{errcode.SourceChanged, errcode.WrongSize, errcode.Mismatch}, err.Code)
 }
 
 // drain stops a fetcher after a panic and drains its messages, so that no worker blocks on the loop.

@@ -70,7 +70,8 @@ func (f *fetcher) offers(follower Follower, part int) bool {
 // copying from another transfer.
 func (w *worker) awaitLeader() bool {
 	f := w.follows()
-	if f == nil || (w.resp != nil && w.left != 0 && !w.resp.Stored) {
+	hasOriginResponse := w.resp != nil && w.left != 0 && !w.resp.Stored
+	if f == nil || hasOriginResponse {
 		return true
 	}
 	offset, _ := w.Gen.Plan.Part(w.part)

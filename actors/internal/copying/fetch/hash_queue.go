@@ -49,7 +49,8 @@ func (q *hashQueue) leave(offset int64) {
 func (q *hashQueue) allowsAfter(offset int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.dropped < q.next && (offset < q.next || q.buffered[offset])
+	available := offset < q.next || q.buffered[offset]
+	return q.dropped < q.next && available
 }
 
 // await waits until all earlier parts are hashed. It returns false if one of them was dropped.

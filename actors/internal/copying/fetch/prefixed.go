@@ -81,7 +81,9 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	}
 	p.size = info.Size
 	p.answer = *answer
-	p.single = !answer.Ranges || answer.Size < 0 || (!answer.Validator.Strong() && !p.HasChecksum)
+	verifiable := answer.Validator.Strong() || p.HasChecksum
+	servesRanges := answer.Ranges && answer.Size >= 0
+	p.single = !servesRanges || !verifiable
 	return true, nil
 }
 
@@ -174,7 +176,9 @@ func (o *overlapped) Read(p []byte) (n int, err error) {
 	n, err = o.source.Read(p[:min(int64(len(p)), o.end-o.at)])
 	o.ours = slices.Grow(o.ours[:0], n)[:n]
 	_, unreadable := io.ReadFull(o.stored, o.ours)
-	if unreadable != nil || !bytes.Equal(o.ours, p[:n]) || (err == io.EOF && o.at+int64(n) < o.end) { //nolint:errorlint // a wrapped EOF is a broken connection
+	differs := unreadable != nil || !bytes.Equal(o.ours, p[:n])
+	endsEarly := err == io.EOF && o.at+int64(n) < o.end //nolint:errorlint // a wrapped EOF is a broken connection
+	if differs || endsEarly {
 		return 0, errNotTheBeginning()
 	}
 	return n, err

@@ -210,7 +210,8 @@ func (f *fetcher) deliversSoon(w *worker, offset int64) bool {
 		near /= 4 // the worker is still waiting for its own response
 	}
 	r := f.workerSpan(w)
-	return r.from <= offset && offset < r.to && offset-w.at.Load() <= near && !w.retired.Load()
+	inSpan := r.from <= offset && offset < r.to
+	return inSpan && offset-w.at.Load() <= near && !w.retired.Load()
 }
 
 func (f *fetcher) isComing(offset int64) bool {
@@ -258,7 +259,8 @@ func (f *fetcher) updateWanted() {
 	for _, w := range f.workers {
 		wanted := int64(-1)
 		for _, r := range f.readers {
-			if f.deliversSoon(w, r.Offset) && (wanted < 0 || r.Offset < wanted) {
+			earlier := wanted < 0 || r.Offset < wanted
+			if f.deliversSoon(w, r.Offset) && earlier {
 				wanted = r.Offset
 			}
 		}

@@ -26,7 +26,8 @@ func PartRetryPolicy(retries int, retryFor time.Duration) retry.Policy {
 	failures := 0
 	retryable := func(err error) bool {
 		failures++
-		return backend.IsTransient(err) && (failures <= retries || time.Since(began) < retryFor)
+		mayRetry := failures <= retries || time.Since(began) < retryFor
+		return backend.IsTransient(err) && mayRetry
 	}
 	return retry.Policy{Retries: retry.Forever, Retryable: retryable}
 }

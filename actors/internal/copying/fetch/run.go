@@ -212,7 +212,8 @@ func (r *Run) Connections() int { return int(r.share.Load()) }
 func (r *Run) HasRoom(n, most int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return !r.Limited() && (most == 0 || max(r.connected, 1)+n <= most)
+	fits := most == 0 || max(r.connected, 1)+n <= most
+	return !r.Limited() && fits
 }
 
 // Ended reports whether all of the run's goroutines have finished.

@@ -17,7 +17,10 @@ const startSize = 512
 
 // readStart reads the first bytes of the file from the store, if they are already there.
 func (f *fetcher) readStart(ctx context.Context) {
-	if !f.Gen.Resumable || f.buffered || (!f.Gen.Ledger.Has(1) && f.Gen.Ledger.Beginning(1).Size < startSize) {
+	if !f.Gen.Resumable || f.buffered {
+		return
+	}
+	if !f.Gen.Ledger.Has(1) && f.Gen.Ledger.Beginning(1).Size < startSize {
 		return
 	}
 	body, err := f.Store.ReadBack(ctx, backend.Upload(f.Gen.Upload), startSize)

@@ -119,7 +119,8 @@ func (w *worker) work() {
 	}
 	for {
 		more, err, storeErr := w.fetchPart()
-		if err != nil || storeErr != nil || !more {
+		failed := err != nil || storeErr != nil
+		if failed || !more {
 			end.err = err
 			end.storeErr = storeErr
 			return
@@ -180,8 +181,9 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 		w.messages <- streamEnded{size: offset + pw.Len(), reported: w.resp.ReportedSize, warning: w.resp.Warning}
 	}
 	whole := pw.Len() == size || (ended && pw.Len() > 0)
+	nothingToStore := w.buffered || w.unstored == 0
 	switch {
-	case storeErr != nil, !whole && (w.buffered || w.unstored == 0):
+	case storeErr != nil, !whole && nothingToStore:
 		w.drop(pw)
 		return false, err, storeErr
 	case !whole:
@@ -386,7 +388,8 @@ func (w *worker) commitBeginning(pw backend.PartSink) bool {
 	done := w.store(pw, committed{beginning: true}, w.unstored)
 	w.beginning = done.part
 	w.messages <- done
-	return done.err == nil && !w.run.finishing.Load() && !w.retired.Load()
+	stopping := w.run.finishing.Load() || w.retired.Load()
+	return done.err == nil && !stopping
 }
 
 // store commits a part with size new bytes. A panic in the store is forwarded to the fetcher's loop.

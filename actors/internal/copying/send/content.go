@@ -158,12 +158,15 @@ func (r *rawReader) next() error {
 	r.close()
 	for r.index < len(r.content.segments) {
 		s := &r.content.segments[r.index]
-		if s.offset+s.size > r.at || (s.size == 0 && s.offset >= r.at) {
+		unread := s.offset+s.size > r.at
+		emptyAhead := s.size == 0 && s.offset >= r.at
+		if unread || emptyAhead {
 			break
 		}
 		r.index++
 	}
-	if r.index == len(r.content.segments) || (r.at == r.end && r.end > 0) {
+	atEnd := r.at == r.end && r.end > 0
+	if r.index == len(r.content.segments) || atEnd {
 		return nil
 	}
 	s := &r.content.segments[r.index]

@@ -225,7 +225,9 @@ func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time,
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	known := s.session.Offset
-	if offset < known || (offset == known && !synced) || offset > s.content.Size() {
+	repeated := offset == known && !synced
+	outOfRange := offset < known || offset > s.content.Size()
+	if repeated || outOfRange {
 		return
 	}
 	crc, err := s.content.crc64(ctx, known, offset-known)

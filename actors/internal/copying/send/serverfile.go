@@ -96,7 +96,8 @@ func (s *ServerFile) open(ctx context.Context, offset, length int64) (*backend.R
 	if content.IsPage(resp.ContentType) && resp.Validator.Empty() {
 		return nil, content.PageError(resp.Redacted.StatusCode)
 	}
-	if resp.Validator.Empty() && 0 <= resp.Size && resp.Size < min(req.Size, webpage.HeadSize) {
+	tiny := 0 <= resp.Size && resp.Size < min(req.Size, webpage.HeadSize)
+	if resp.Validator.Empty() && tiny {
 		return nil, content.MessageError()
 	}
 	return nil, err
@@ -130,7 +131,9 @@ func (s *ServerFile) checkVersion(ctx context.Context, offset, length int64) err
 	}
 	// If Last-Modified is unchanged, a different ETag only means that a different server behind the
 	// same host name has responded.
-	if code := backend.AsError(err).Code; code == errcode.SourceChanged || (code == errcode.OtherCopy && s.Request.Validator.LastModified == "") {
+	code := backend.AsError(err).Code
+	mayHaveChanged := code == errcode.OtherCopy && s.Request.Validator.LastModified == ""
+	if code == errcode.SourceChanged || mayHaveChanged {
 		return err
 	}
 	return nil

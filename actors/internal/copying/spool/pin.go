@@ -85,7 +85,8 @@ func sameSources(a, b *request.Spec) bool {
 		return false
 	}
 	sameParts := slices.EqualFunc(x.Parts, y.Parts, func(p, q request.FormPart) bool { return p.Source == q.Source })
-	return sameParts && (y.Boundary == "" || x.Boundary == y.Boundary)
+	sameBoundary := y.Boundary == "" || x.Boundary == y.Boundary
+	return sameParts && sameBoundary
 }
 
 // TakePins makes a repeated upload request refer to the same source versions as the existing transfer, by copying the
@@ -118,7 +119,8 @@ func (s *Spool) RenewPins(ctx context.Context, spec *request.Spec) *errcode.Erro
 // (ctime) of local files.
 func OnlyStatusDiffers(before, now *request.Spec) bool {
 	return slices.EqualFunc(before.Content(), now.Content(), func(a, b request.Segment) bool {
-		sameFile := a.Pin.ETag == b.Pin.ETag || (a.Source.Scheme().IsLocal() && backend.SameFile(a.Pin.ETag, b.Pin.ETag))
+		sameLocalFile := a.Source.Scheme().IsLocal() && backend.SameFile(a.Pin.ETag, b.Pin.ETag)
+		sameFile := a.Pin.ETag == b.Pin.ETag || sameLocalFile
 		return sameFile && a.Pin.Size == b.Pin.Size && a.Pin.Modified.Equal(b.Pin.Modified)
 	})
 }

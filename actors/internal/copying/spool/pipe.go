@@ -34,7 +34,9 @@ type pipe struct {
 // the content, and must fail after interrupt is called. The caller must call remove to free the spooled content's disk
 // space.
 func (s *Spool) AddPipe(start string, rest io.Reader, interrupt func()) (remove func(), err error) {
-	if name, below := strings.CutPrefix(start, s.Folder); !below || strings.Contains(name, "/") || !place.SchemeOf(start).IsLocal() {
+	name, below := strings.CutPrefix(start, s.Folder)
+	inFolder := below && !strings.Contains(name, "/")
+	if !inFolder || !place.SchemeOf(start).IsLocal() {
 		return nil, errors.New("start is not in the spool folder")
 	}
 	file, err := os.Open(place.NameInStore(start))

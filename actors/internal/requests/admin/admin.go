@@ -145,7 +145,8 @@ func (a *Nodes) Drain(ctx context.Context, name string) (NodeStatus, error) {
 		if err != nil {
 			return n, err
 		}
-		if (n.State == placement.Draining && n.Shards == 0) || !n.Serves() {
+		drained := n.State == placement.Draining && n.Shards == 0
+		if drained || !n.Serves() {
 			return n, nil
 		}
 		draining := n.Draining || n.State == placement.Draining
@@ -219,7 +220,8 @@ func (a *Nodes) setRole(ctx context.Context, role ownership.Role) error {
 	storing, cancel := context.WithTimeout(ctx, storeWait)
 	defer cancel()
 	_, err := a.Lease.Ask(storing, &ownership.SetRole{Role: role})
-	if err != nil && storing.Err() != nil && ctx.Err() == nil {
+	timedOut := storing.Err() != nil && ctx.Err() == nil
+	if err != nil && timedOut {
 		return &errcode.Error{
 			Code:    errcode.StoreUnavailable,
 			Op:      "change node",

@@ -16,7 +16,8 @@ func (a *Nodes) Remove(ctx context.Context, name string) error {
 	m, notFound := a.Router.Member(name)
 	serves := notFound == nil && m.Serves()
 	lease, version, err := ownership.ReadLeaseRecord(ctx, a.Records, name)
-	if !serves && lease != nil && !lease.GetReleased() {
+	holdsLease := lease != nil && !lease.GetReleased()
+	if !serves && holdsLease {
 		// The node is not serving but has not released its lease: it is either cut off by a network partition, or died
 		// without owning any shards. Call IsHeld for its side effect of revoking the lease once it expires.
 		_, _ = ownership.IsHeld(ctx, a.Records, lease)

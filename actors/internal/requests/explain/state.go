@@ -84,7 +84,8 @@ func failedFor(e *errcode.Error) string {
 }
 
 func pauseText(s *transfer.State, p transfer.PauseReason) string {
-	if s.Waits() && (p == transfer.PauseCostedNetwork || p == transfer.PauseSystemPolicy) {
+	byPolicy := p == transfer.PauseCostedNetwork || p == transfer.PauseSystemPolicy
+	if s.Waits() && byPolicy {
 		return s.WaitReason
 	}
 	return pauseWords[p]

@@ -15,7 +15,10 @@ import (
 // the record. To be safe, it also returns true if the group does not respond.
 func IsHeld(ctx context.Context, through entity.Requester, group, id string, finished time.Time) bool {
 	g, err := lookUp(ctx, through, group, id)
-	return err != nil || (g.HasMember(id) && g.HoldsMember(finished, time.Now()))
+	if err != nil {
+		return true
+	}
+	return g.HasMember(id) && g.HoldsMember(finished, time.Now())
 }
 
 // PreparePurge returns an error if a transfer cannot be deleted because its completion group still needs it. Members

@@ -56,7 +56,8 @@ func (s *Requests) deliverableTask(ctx context.Context, id string) (Task, error)
 		return found, err
 	}
 	g, err := s.askCompletion(ctx, t.CompletionGroup, message.OpGet)
-	if errcode.Has(err, errcode.CompletionNotFound) || (err == nil && completion.TaskID(t.CompletionGroup, g.State.Run) != t.ID) {
+	replaced := err == nil && completion.TaskID(t.CompletionGroup, g.State.Run) != t.ID
+	if errcode.Has(err, errcode.CompletionNotFound) || replaced {
 		err = errcode.Errorf(errcode.State, "cannot deliver the task: completion group %s was removed or replaced; remove the task with: godwit task rm %s", t.CompletionGroup, t.ID)
 	}
 	return found, err
@@ -102,7 +103,8 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 		var res clusterpb.CompletionState
 		err := entity.Ask(ctx, s.cluster, to, message.OpTaskEnded, report, &res)
 		phase := completion.Phase(res.GetGroup().GetPhase())
-		if err == nil && phase != "" && !phase.Ended() {
+		unfinished := phase != "" && !phase.Ended()
+		if err == nil && unfinished {
 			err = &errcode.Error{
 				Code:    errcode.Overloaded,
 				Op:      "delete task",

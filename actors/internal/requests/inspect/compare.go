@@ -65,7 +65,8 @@ func (in *Inspector) Compare(ctx context.Context, spec request.Spec, remembered 
 // CompareWith is like Compare, but takes the destination's metadata as an argument instead of looking it up. It does
 // not apply access rules.
 func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there current.Destination, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
-	if spec.Size >= 0 && !there.Hidden && spec.Size != there.Size {
+	sizesKnown := spec.Size >= 0 && !there.Hidden
+	if sizesKnown && spec.Size != there.Size {
 		return Comparison{Different: true}, nil
 	}
 	policy.Checksums = spec.Checksums()
@@ -208,7 +209,8 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 // size, or no size but an ETag. A size of 0 is not trusted, because some servers report the length of the empty HEAD
 // response.
 func tellsSize(source *current.Source) bool {
-	return source.Size > 0 || (source.Size < 0 && source.Validator.ETag != "")
+	hasOnlyTag := source.Size < 0 && source.Validator.ETag != ""
+	return source.Size > 0 || hasOnlyTag
 }
 
 // describeSource sends a single request to the source and discards the response body.

@@ -17,7 +17,8 @@ const maxCachedChecksums = 1024
 // downloaded content. A file that may have changed is read and compared by checksum.
 func (in *Inspector) CheckContent(ctx context.Context, done *transfer.State, file backend.Info) error {
 	result := done.Result()
-	if done.Skipped && (result.Stored == "" || len(result.Checksums) == 0) {
+	unexamined := result.Stored == "" || len(result.Checksums) == 0
+	if done.Skipped && unexamined {
 		return nil // the transfer kept a file without examining it
 	}
 	there := AsDestination(file)

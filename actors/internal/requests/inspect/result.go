@@ -22,7 +22,8 @@ import (
 // zero readUntil means no limit.
 func (in *Inspector) CheckResult(ctx context.Context, spec *request.Spec, done *transfer.State, readUntil time.Time) error {
 	err := in.checkMoved(ctx, spec, done)
-	if err == nil && (spec.Direction != request.Upload || done.WritesFile()) {
+	hasFile := spec.Direction != request.Upload || done.WritesFile()
+	if err == nil && hasFile {
 		err = in.checkFile(ctx, spec, done, readUntil)
 	}
 	if err != nil {
@@ -56,12 +57,16 @@ func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *tr
 	if err != nil {
 		return err
 	}
-	otherSize := !there.Hidden && there.Size >= 0 && there.Size != done.Done()
+	sizeKnown := !there.Hidden && there.Size >= 0
+	otherSize := sizeKnown && there.Size != done.Done()
 	skips := spec.IfExists == request.IfExistsSkip
+	checksContent := spec.HasChecksum() && !spec.Stream
+	keptFile := skips && done.Skipped
+	needsNoCheck := spec.Direction == request.Upload || !done.ExaminesKept()
 	switch {
 	case there.Missing:
 		return conflict(done, "the destination file no longer exists; use a different id")
-	case skips && done.Skipped && (spec.Direction == request.Upload || !done.ExaminesKept()):
+	case keptFile && needsNoCheck:
 		return nil
 	// A web server that only accepts uploads may respond with the metadata of one of its own web pages instead of the
 	// file's. See TestStreamToAWebServer in node/systemtest.
@@ -71,7 +76,7 @@ func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *tr
 		return conflict(done, "the destination file has a different size"+copyAgain)
 	case done.HasWrongContent():
 		return conflict(done, "the destination file is a web page or is still compressed"+copyAgain)
-	case skips && (!spec.HasChecksum() || spec.Stream): // a new transfer would keep any content
+	case skips && !checksContent: // a new transfer would keep any content
 		return nil
 	}
 	e := evidence{

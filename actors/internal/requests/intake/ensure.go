@@ -163,7 +163,8 @@ func (c *ensuring) awaitOtherMounts(ctx context.Context, view *record.View) erro
 func (e *Ensurer) describe(spec *request.Spec, ifExists current.IfExists) current.Request {
 	fromStore := spec.Source.Scheme().IsStore()
 	// An overwrite also serves to give an object other headers or the metadata of another object.
-	changesMore := ifExists == current.Overwrite && (fromStore || len(spec.ObjectHeaders) > 0)
+	setsMetadata := fromStore || len(spec.ObjectHeaders) > 0
+	changesMore := ifExists == current.Overwrite && setsMetadata
 	return current.Request{
 		IfExists:    ifExists,
 		Named:       !spec.HasDerivedID(),
@@ -204,13 +205,15 @@ func (c *ensuring) load(ctx context.Context, downloads map[string]history) (err 
 		return nil
 	}
 	earlier := last.AsEarlier(c.spec)
-	earlier.Background = !earlier.SameRequest && !earlier.SameSource && c.options.InBackground(last.Spec.ID)
+	related := earlier.SameRequest || earlier.SameSource
+	earlier.Background = !related && c.options.InBackground(last.Spec.ID)
 	isRetry := !c.options.FirstSent.IsZero() && last.Created.After(c.options.FirstSent)
 	if !last.Created.Before(c.began) { // it cannot have a version from before the call
 		earlier.Opening = false
 	}
 	earlier.OfThisCall = isRetry && earlier.SameRequest && last.Phase.Terminal()
-	if c.canceled != nil && c.canceled.State.Spec.ID == last.Spec.ID && last.Phase != transfer.PhaseCompleted {
+	wasCanceled := c.canceled != nil && c.canceled.State.Spec.ID == last.Spec.ID
+	if wasCanceled && last.Phase != transfer.PhaseCompleted {
 		earlier.Phase = current.Canceled // a failed transfer stays failed
 		earlier.Conflict = current.NoConflict
 		earlier.OfThisCall = false
@@ -253,10 +256,11 @@ func (c *ensuring) step(ctx context.Context, d current.Decision) (Ensured, error
 // specFor returns the spec of the transfer that a decision creates or resumes.
 func (c *ensuring) specFor(d current.Decision) *request.Spec {
 	spec := new(*c.spec)
+	updates := c.request.IfExists == current.Update && !c.request.Named
 	// A download that has no name yet looks for its earlier file once it has one; see [Intake.replaceOwnFile].
-	spec.Recheck = d.Recheck || (spec.NameLater && c.request.IfExists == current.Update && !c.request.Named)
+	spec.Recheck = d.Recheck || (spec.NameLater && updates)
 	spec.IfNewer = d.Recheck && c.request.IfNewer
-	spec.Updates = c.request.IfExists == current.Update && !c.request.Named && spec.Destination.Scheme().IsLocal()
+	spec.Updates = updates && spec.Destination.Scheme().IsLocal()
 	switch {
 	case d.Replace:
 		spec.IfExists = request.IfExistsFail
@@ -288,7 +292,8 @@ func (c *ensuring) repetition(d current.Decision) *request.Spec {
 		spec.ContinueFrom = earlier.ContinueFrom
 	}
 	mayInherit := c.facts.File == nil && (c.facts.Last.SameRequest || c.facts.Last.SameSource)
-	if mayInherit && c.request.IfExists == current.Update && earlier.Refreshes() {
+	refreshesAgain := c.request.IfExists == current.Update && earlier.Refreshes()
+	if mayInherit && refreshesAgain {
 		spec.ReplaceETag = earlier.ReplaceETag
 		spec.KeepIdentical = false
 	}
@@ -352,7 +357,8 @@ func (c *ensuring) create(ctx context.Context, d current.Decision) (Ensured, err
 // mayExamine reports whether a new transfer was tried without a look at its destination, although that could have led
 // to another decision.
 func (c *ensuring) mayExamine() bool {
-	if c.facts.File != nil || c.facts.Occupied || c.request.Upload {
+	occupied := c.facts.File != nil || c.facts.Occupied
+	if occupied || c.request.Upload {
 		return false
 	}
 	// A transfer that compares contents has already found a difference, and must not read the source once more.
@@ -452,7 +458,8 @@ func (c *ensuring) joinFailed(ctx context.Context, err *errcode.Error) error {
 func (c *ensuring) keep(ctx context.Context) (Ensured, error) {
 	done := Ensured{View: c.describing, Action: current.Keep, SourceAsked: c.compared.Unchanged && c.compared.Source != nil}
 	skipsAgain := c.request.IfExists == current.Skip && c.facts.Checksum == current.NotAsked
-	if done.View == nil && (skipsAgain || c.facts.Repeated) {
+	isRepeated := skipsAgain || c.facts.Repeated
+	if done.View == nil && isRepeated {
 		done.View = c.last
 	}
 	if done.View == nil {

@@ -185,7 +185,8 @@ func (c *ensuring) compareChecksum(ctx context.Context) (current.Answer, error) 
 	known := &current.Remembered{Source: current.Source{Size: c.there.Size}, Stored: c.there.ETag}
 	// A command reads a local file in any case, because a removable disk may be damaged or have imprecise times.
 	rereads := c.in.OnDemand && c.spec.Destination.Scheme().IsLocal()
-	if c.describing != nil && c.describing.State.Gen.Stored == c.there.ETag && !rereads {
+	sameFile := c.describing != nil && c.describing.State.Gen.Stored == c.there.ETag
+	if sameFile && !rereads {
 		known.Checksums = c.describing.State.Result().Checksums
 	}
 	status, err := c.in.Inspector.CompareDestination(ctx, c.spec, &c.there, known, c.spec.Checksums())
@@ -217,7 +218,9 @@ func (c *ensuring) repeat(ctx context.Context) error {
 	c.facts.Repeated = true
 	// The time of a large file may suggest a change that its checksum rules out.
 	isDownload := !c.request.Upload && !c.request.Move
-	if err != nil && backend.AsError(err).Reason == errcode.ContentChanged && isDownload && c.request.HasChecksum {
+	seemsChanged := err != nil && backend.AsError(err).Reason == errcode.ContentChanged
+	verifiable := isDownload && c.request.HasChecksum
+	if seemsChanged && verifiable {
 		return nil
 	}
 	return err

@@ -45,7 +45,9 @@ func (in *Intake) checkName(ctx context.Context, spec request.Spec) (*transfer.S
 	}
 	q.Descending = true
 	last, err := in.first(ctx, q, func(s *transfer.State) bool {
-		return s.Spec.ID != spec.ID && (!s.Phase.Terminal() || (s.Phase == transfer.PhaseCompleted && hasWritten(s)))
+		wroteFile := s.Phase == transfer.PhaseCompleted && hasWritten(s)
+		holdsName := !s.Phase.Terminal() || wroteFile
+		return s.Spec.ID != spec.ID && holdsName
 	})
 	if last == nil {
 		return nil, err
@@ -152,7 +154,8 @@ func (in *Intake) claimName(ctx context.Context, spec request.Spec, ordered time
 // report a collision if the download is allowed to overwrite a file that came from a different URL.
 func (in *Intake) checkLateName(ctx context.Context, spec request.Spec) (*transfer.State, error) {
 	other, err := in.checkName(ctx, spec)
-	if other != nil && spec.Replaces() && !spec.KeepOtherURL {
+	mayReplace := spec.Replaces() && !spec.KeepOtherURL
+	if other != nil && mayReplace {
 		return nil, nil
 	}
 	return other, err

@@ -113,7 +113,8 @@ func (in *Intake) isMoved(ctx context.Context, spec *request.Spec, last *record.
 	moved := &last.State
 	sameEnds := moved.Spec.Source.Place == spec.Source.Place && moved.Spec.Destination.Place == spec.Destination.Place
 	removedSource := moved.Spec.RemoveSource && !moved.Skipped
-	if !removedSource || !sameEnds || !in.Inspector.SourceMissing(ctx, spec) {
+	sameMove := removedSource && sameEnds
+	if !sameMove || !in.Inspector.SourceMissing(ctx, spec) {
 		return false, nil
 	}
 	if spec.Direction == request.Upload {

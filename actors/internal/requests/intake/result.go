@@ -169,7 +169,9 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 		return in.findRepeated(ctx, &spec)
 	}
 	found, err := in.findDownload(ctx, spec, adopt)
-	if found == nil && err == nil && spec.ComparesExisting() && !spec.HasDerivedID() {
+	notFound := found == nil && err == nil
+	mayBeIdentical := spec.ComparesExisting() && !spec.HasDerivedID()
+	if notFound && mayBeIdentical {
 		found = in.findIdentical(ctx, &spec)
 	}
 	return Result{Current: found}, err

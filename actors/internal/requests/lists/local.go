@@ -41,7 +41,8 @@ func (l *Lister) listHere(ctx context.Context, q index.Query) (part, error) {
 				continue
 			}
 			out.views = append(out.views, view)
-			if len(out.views) == q.Limit && (listed.Next != nil || i < len(views)-1) {
+			hasMore := listed.Next != nil || i < len(views)-1
+			if len(out.views) == q.Limit && hasMore {
 				out.more = true
 				return out, nil
 			}
@@ -131,7 +132,9 @@ func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.View {
 		return nil
 	}
 	view := rec.View()
-	if view.State.Phase != e.Phase() || view.State.Waits() != e.Waits || (!e.Terminal() && view.Node != l.cfg.Node) {
+	sameState := view.State.Phase == e.Phase() && view.State.Waits() == e.Waits
+	moved := !e.Terminal() && view.Node != l.cfg.Node
+	if !sameState || moved {
 		return nil
 	}
 	return view

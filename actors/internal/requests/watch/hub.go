@@ -97,7 +97,7 @@ func (h *Hub) destination(ctx context.Context, spec *request.Spec) backend.PartW
 
 // Publish publishes the state of a local transfer. It does not block.
 func (h *Hub) Publish(id string, s *record.View) {
-	if ofSibling := h.cfg.Refresh != nil && s.Node != h.cfg.Node; h.cfg.Alone && !ofSibling {
+	if h.cfg.Alone && !h.isOfSibling(s) {
 		h.queued.update(id, s)
 	}
 	h.own.publish(id, s)

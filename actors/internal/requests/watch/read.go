@@ -310,9 +310,11 @@ func (r *stream) openResult(s *transfer.State) error {
 // openPartial opens the stored data of an unpublished object, starting at Offset.
 func (r *stream) openPartial(s *transfer.State) error {
 	end := storedUntil(&s.Gen.Ledger, r.Offset)
+	hasData := end > r.Offset && s.Gen.Upload != (transfer.UploadRef{})
 	// If the content was assembled from responses with different versions, it must not be read until its digest is
 	// verified. The exception is a download with a sliding window, which cannot finish without its reader.
-	if end <= r.Offset || s.Gen.Upload == (transfer.UploadRef{}) || (s.Gen.Mixed && s.Window() == 0) {
+	unverified := s.Gen.Mixed && s.Window() == 0
+	if !hasData || unverified {
 		return nil
 	}
 	store := r.hub.destination(r.ctx, &s.Spec)
@@ -354,7 +356,8 @@ func (r *stream) openAnswer(s *transfer.State) error {
 		return err
 	}
 	s = &view.State
-	answered := s.Phase == transfer.PhaseCompleted || (s.Phase == transfer.PhaseFailed && s.Response.StatusCode != 0)
+	rejected := s.Phase == transfer.PhaseFailed && s.Response.StatusCode != 0
+	answered := s.Phase == transfer.PhaseCompleted || rejected
 	switch {
 	case !answered:
 		return noResult(s)

@@ -184,7 +184,9 @@ func (s *source) probeOrigin(ctx context.Context, req backend.Request) (*backend
 	if err != nil {
 		return nil, err
 	}
-	if answer.Ranges && 0 <= answer.Size && answer.Size <= s.maxSize && answer.Validator.Strong() {
+	fits := 0 <= answer.Size && answer.Size <= s.maxSize
+	resumable := answer.Ranges && answer.Validator.Strong()
+	if fits && resumable {
 		known := *answer
 		known.Body = nil
 		s.mu.Lock()

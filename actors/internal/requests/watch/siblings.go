@@ -12,8 +12,12 @@ const siblingInterval = 250 * time.Millisecond
 
 // runsInSibling reports whether another process on the data folder is running a transfer.
 func (h *Hub) runsInSibling(view *record.View) bool {
-	ofSibling := h.cfg.Refresh != nil && view.Node != h.cfg.Node
-	return ofSibling && !view.State.Phase.Terminal() && !view.State.IsStopped()
+	return h.isOfSibling(view) && !view.State.Phase.Terminal() && !view.State.IsStopped()
+}
+
+// isOfSibling reports whether a transfer belongs to another process on the same data folder.
+func (h *Hub) isOfSibling(view *record.View) bool {
+	return h.cfg.Refresh != nil && view.Node != h.cfg.Node
 }
 
 // noteSibling remembers whether a transfer may change without this node noticing.

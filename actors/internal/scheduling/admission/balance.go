@@ -198,9 +198,11 @@ func (s *slots) updateDegraded(loads map[string]placement.Load, now time.Time) {
 	b := s.balancer
 	othersAccept := false
 	for name, l := range loads {
-		othersAccept = othersAccept || (name != s.cfg.Node && !l.Closed)
+		accepts := name != s.cfg.Node && !l.Closed
+		othersAccept = othersAccept || accepts
 	}
-	short := s.cfg.Balancing.Constrained() && (b.degraded || othersAccept)
+	mayShed := b.degraded || othersAccept
+	short := s.cfg.Balancing.Constrained() && mayShed
 	delay := recoveryDelay
 	if short {
 		delay = shortageDelay
@@ -223,7 +225,9 @@ func (s *slots) renewIfImbalanced(ctx actor.Context, loads map[string]placement.
 	for _, l := range loads {
 		// A node with both waiting jobs and free slots needs more connections. Getting them from another node takes three lease
 		// renewals, which would be too slow at the normal interval.
-		if len(loads) > 1 && (l.Moving || (l.Waiting > 0 && l.Free() > 0)) {
+		lacksConnections := l.Waiting > 0 && l.Free() > 0
+		urgent := l.Moving || lacksConnections
+		if len(loads) > 1 && urgent {
 			s.renew(ctx)
 			return
 		}
@@ -278,7 +282,8 @@ func (s *slots) trackOwnership(table ownership.Table, running map[int][]string, 
 	requested := false
 	for shard, row := range table {
 		own := row.Owner.Node == s.cfg.Node
-		requested = requested || (own && row.Next != ownership.Nobody)
+		handsOff := own && row.Next != ownership.Nobody
+		requested = requested || handsOff
 		if deadline, leaving := b.leaving[shard]; leaving {
 			if now.Before(b.movingUntil) {
 				b.movingUntil = now.Add(settleTime)
@@ -308,7 +313,8 @@ func (s *slots) trackOwnership(table ownership.Table, running map[int][]string, 
 		b.noHandoffsAt = now
 	}
 	// A handoff that takes longer than moveTimeout is waiting for a non-resumable job. That can take hours, so ignore it.
-	return table != nil && (!requested || now.Sub(b.noHandoffsAt) > moveTimeout)
+	settled := !requested || now.Sub(b.noHandoffsAt) > moveTimeout
+	return table != nil && settled
 }
 
 // endMove clears the state of a finished or canceled shard move.
@@ -324,7 +330,8 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	}
 	// This node just took over jobs from a slower node. Do not pass on a nearly finished job, which would only tie up
 	// yet another node.
-	if w.Running > 0 && w.Left < nearlyDoneTime && now.Sub(b.lastHelpedAt) < minStay {
+	nearlyDone := w.Running > 0 && w.Left < nearlyDoneTime
+	if nearlyDone && now.Sub(b.lastHelpedAt) < minStay {
 		return false
 	}
 	st := b.borrowed[w.Shard]

@@ -171,7 +171,8 @@ func (bs *breakers) recordResponse(id, host string, now time.Time) {
 
 func (bs *breakers) recordFailure(b *breaker, a *Attempt, listHasNoSuccess bool, now time.Time) {
 	offline := bs.mayBeOffline(b, a, now)
-	if offline && (!a.LongRetry || b.state == breakerAbandoned) { // a local network outage must not fail all remaining downloads
+	wouldFail := !a.LongRetry || b.state == breakerAbandoned
+	if offline && wouldFail { // a local network outage must not fail all remaining downloads
 		bs.close(b.breakerKey, now)
 		return
 	}

@@ -132,7 +132,8 @@ func (m *Memory) grant() {
 	// Serve each job's requests in order, so that small files do not starve a large one.
 	blockedJobs := map[string]bool{}
 	m.waiting = slices.DeleteFunc(m.waiting, func(r *memoryRequest) bool {
-		if blockedNamespaces[r.namespace] || blockedJobs[r.job] || !m.fits(r) {
+		behindOther := blockedNamespaces[r.namespace] || blockedJobs[r.job]
+		if behindOther || !m.fits(r) {
 			blockedJobs[r.job] = true
 			return false
 		}

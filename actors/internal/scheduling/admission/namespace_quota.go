@@ -43,7 +43,8 @@ func (t *namespaceState) whyCapped() string {
 // applyQuota sets how many jobs of a namespace may run on this node.
 func (s *scheduler) applyQuota(t *namespaceState, maxRunning int, now time.Time) {
 	t.maxRunning = maxRunning
-	if maxRunning <= 0 || !s.clustered || t.running+t.queued == 0 {
+	sharesQuota := maxRunning > 0 && s.clustered
+	if !sharesQuota || t.running+t.queued == 0 {
 		s.releaseQuota(t)
 	} else if t.requestedAt.IsZero() {
 		t.requestedAt = now

@@ -47,7 +47,8 @@ type pauses map[string]time.Time
 func (p pauses) merge(other pauses) pauses {
 	for login, until := range other {
 		last, known := p[login]
-		if !until.After(last) || (!known && login != everyone && len(p) >= maxPauses) {
+		overflows := !known && login != everyone && len(p) >= maxPauses
+		if !until.After(last) || overflows {
 			continue
 		}
 		if p == nil {

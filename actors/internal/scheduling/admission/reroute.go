@@ -90,7 +90,9 @@ func (s *slots) onReroute(ctx actor.Context, msg Reroute, now time.Time) {
 	var due []ShardMove
 	for shard, shardMove := range shardMoves {
 		_, leaving := b.leaving[shard]
-		if k := b.rerouted[shard]; !leaving && (k == nil || now.Sub(k.arrived) >= minStay) {
+		k := b.rerouted[shard]
+		justArrived := k != nil && now.Sub(k.arrived) < minStay
+		if !leaving && !justArrived {
 			due = append(due, *shardMove)
 		}
 	}

@@ -96,7 +96,8 @@ func (s *scheduler) startProbe(e *waiter, now time.Time) {
 func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	b := s.breakers.byKey[r.breakerKey()]
 	attempted := inAttempt || s.breakers.lastFailure[r.ID].abandonable
-	if b == nil || b.state != breakerAbandoned || !attempted || s.lists.hasNoSuccessYet(r.ID) {
+	hostAbandoned := b != nil && b.state == breakerAbandoned
+	if !hostAbandoned || !attempted || s.lists.hasNoSuccessYet(r.ID) {
 		return nil
 	}
 	err := *b.err

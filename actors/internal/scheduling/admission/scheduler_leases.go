@@ -22,8 +22,9 @@ const fallbackAfter = 8 * time.Second
 func (s *scheduler) allowance(h *hostState, now time.Time) allowance {
 	stated := s.configuredLimits(h.name)
 	l := h.lease
+	configured := isConfigured(stated) || isConfigured(l.configured)
 	switch {
-	case !s.clustered && (isConfigured(stated) || isConfigured(l.configured)):
+	case !s.clustered && configured:
 		return s.equalShare(h.name, stated)
 	case l.expires.After(now):
 		return s.leasedShare(h.name, l, stated)
@@ -92,7 +93,8 @@ func (s *scheduler) pendingLeases(now time.Time) int {
 // retrying soon, since another node may be about to release its connections.
 func (s *scheduler) isDenied(l lease) bool {
 	h := s.host(l.host)
-	gotNothing := l.connections == 0 || (l.configured.RequestRate > 0 && l.rate == 0)
+	lacksRate := l.configured.RequestRate > 0 && l.rate == 0
+	gotNothing := l.connections == 0 || lacksRate
 	return !h.leaseRequestedAt.IsZero() && gotNothing && s.needsLease(h)
 }
 
@@ -108,7 +110,8 @@ func (s *scheduler) applyLease(l lease, now time.Time) {
 		l.connections = hostlimit.BucketConnections
 		l.overShare = nil
 	}
-	if l.connections == 0 && l.rate == 0 && !s.needsLease(h) {
+	empty := l.connections == 0 && l.rate == 0
+	if empty && !s.needsLease(h) {
 		s.setLease(h, hostLease{})
 		s.updateLimiter(h, now)
 		return // nothing to release

@@ -33,7 +33,10 @@ func (s *scheduler) configuredLimits(host string) hostlimit.Limits {
 }
 
 func (s *scheduler) needsLease(h *hostState) bool {
-	return h.running > 0 || h.queued > 0 || (s.clustered && isActive(s.limiterUsage(h.name)))
+	if h.running > 0 || h.queued > 0 {
+		return true
+	}
+	return s.clustered && isActive(s.limiterUsage(h.name))
 }
 
 // checkLimiters requests leases for the rate limiters that need one, and reports whether any limiter is in use.

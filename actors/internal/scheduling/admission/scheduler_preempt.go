@@ -27,6 +27,9 @@ func (g *runningJob) interruptible() bool {
 	return g.progress.Resumable && g.progress.Left >= preemptAfter && !g.idle
 }
 
+// uses reports whether the job is for the given host. An empty name matches every host.
+func (g *runningJob) uses(host string) bool { return host == "" || g.Host == host }
+
 // preemptible reports whether a high-priority job can preempt this job.
 func (g *runningJob) preemptible() bool {
 	return g.progress.Priority == request.PriorityLow && g.interruptible()
@@ -72,11 +75,12 @@ func (s *scheduler) preempt(now time.Time) (victims []*runningJob) {
 	}
 	add := func(t *namespaceState, host string) {
 		victims = append(victims, s.pickVictim(now, func(g *runningJob) bool {
-			return g.ns == t && g.preemptible() && (host == "" || g.Host == host)
+			return g.ns == t && g.preemptible() && g.uses(host)
 		})...)
 	}
 	for t, q := range s.waiting.of {
-		if (!s.hasSlot() || t.capped()) && overdue(q) {
+		full := !s.hasSlot() || t.capped()
+		if full && overdue(q) {
 			add(t, s.saturatedHost(q.high.first, now))
 		}
 	}
@@ -173,7 +177,7 @@ func (s *scheduler) reclaim(now time.Time) (victims []*runningJob) {
 // preemptionPending reports whether a preempted job for host is still stopping. An empty host matches all jobs.
 func (s *scheduler) preemptionPending(host string, now time.Time) bool {
 	for _, g := range s.running {
-		if (host == "" || g.Host == host) && now.Sub(g.preempted) < releaseTimeout {
+		if g.uses(host) && now.Sub(g.preempted) < releaseTimeout {
 			return true
 		}
 	}
@@ -191,8 +195,7 @@ func (s *scheduler) pickOverShareVictim(f shortfall, now time.Time) []*runningJo
 			// Let a namespace's only job run for a while before stopping it, so that namespaces take turns when there
 			// are more namespaces than slots.
 			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
-			makesRoom := f.host == "" || g.Host == f.host
-			return turnIsOver && g.interruptible() && makesRoom
+			return turnIsOver && g.interruptible() && g.uses(f.host)
 		})
 		if found != nil {
 			return found

@@ -44,7 +44,9 @@ func (s *scheduler) mayStartSlotless(e *waiter) bool {
 // promoteIfLarge counts a transfer against the concurrency limit if it turned out to be large, and reports whether it did.
 func (s *scheduler) promoteIfLarge(g *runningJob, now time.Time) bool {
 	small := g.progress.Size < largeSize && now.Sub(g.responded) < largeTime
-	if small || g.large || !s.elastic || !g.isRemoteTransfer() {
+	becameLarge := !small && !g.large
+	mayPromote := s.elastic && g.isRemoteTransfer()
+	if !becameLarge || !mayPromote {
 		return false
 	}
 	g.large = true
@@ -100,7 +102,8 @@ func (s *scheduler) excessLargeJobs(now time.Time) []*runningJob {
 	large = slices.DeleteFunc(large, func(g *runningJob) bool {
 		// Do not stop a host's only transfer. It would restart immediately, because a host with no running transfers
 		// may exceed the limit.
-		return !g.interruptible() || (position[g] == 1 && len(perHost) <= s.slots)
+		onlyOneOfHost := position[g] == 1 && len(perHost) <= s.slots
+		return !g.interruptible() || onlyOneOfHost
 	})
 	slices.SortFunc(large, func(a, b *runningJob) int {
 		// Stop low-priority transfers first, then the newest ones from the busiest hosts.

@@ -37,7 +37,10 @@ type postedWarning struct {
 func (l *hostLimit) storeWarnings(node string, warnings []warning, now time.Time) {
 	for _, w := range warnings {
 		// Replace older warnings for the same credentials, but keep pauses reported by other nodes, which may last longer.
-		l.warnings = slices.DeleteFunc(l.warnings, func(p postedWarning) bool { return p.login == w.login && (p.from == node || p.pause == 0) })
+		l.warnings = slices.DeleteFunc(l.warnings, func(p postedWarning) bool {
+			pausedByOther := p.from != node && p.pause != 0
+			return p.login == w.login && !pausedByOther
+		})
 		if len(l.warnings) < maxPauses {
 			l.warnings = append(l.warnings, postedWarning{warning: w, from: node, posted: now})
 		}

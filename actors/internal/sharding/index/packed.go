@@ -110,7 +110,8 @@ func (p *Packed) firstEnd() time.Time {
 func (p *Packed) firstKey(q *Query) (key int64, ok bool) {
 	for _, set := range p.outline.GetSets() {
 		kind := Kind{set.GetStatus(), request.Direction(set.GetDirection()), set.GetNamespace(), set.GetNested()}
-		if !kind.matches(q) || !q.wantsAttention(set.GetAttention()) || (q.CompletionGroup != "" && !kind.Nested) {
+		mayBeMember := q.CompletionGroup == "" || kind.Nested
+		if !kind.matches(q) || !q.wantsAttention(set.GetAttention()) || !mayBeMember {
 			continue
 		}
 		first := set.GetLeast()[q.Order]

@@ -159,7 +159,8 @@ func (x *Index) takeChanged(page int, due threshold) map[int][]Summary {
 		unwritten += s.unwritten
 		outdated = outdated || s.outdated
 	}
-	if unwritten < max(due.least, total/due.share) && !(due.prune && outdated) {
+	prunes := due.prune && outdated
+	if unwritten < max(due.least, total/due.share) && !prunes {
 		return nil
 	}
 	changed := map[int][]Summary{}

@@ -45,7 +45,8 @@ func (k Kind) matches(q *Query) bool {
 	if q.Direction != "" && q.Direction != k.Direction {
 		return false
 	}
-	return q.Includes(k.Namespace) && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status))
+	statusMatches := len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)
+	return q.Includes(k.Namespace) && statusMatches
 }
 
 // wantsAttention reports whether a query selects entries with the given attention code; see [attentionOf].
@@ -101,7 +102,8 @@ func containsFold(s, part string) bool {
 	const anyCase = 0x20 // the ASCII case bit
 	for i := 0; i+len(part) <= len(s); i++ {
 		// Non-ASCII letters can be equal under case folding although their first bytes differ.
-		if (s[i]|anyCase == part[0]|anyCase || s[i] >= utf8.RuneSelf) && strings.EqualFold(s[i:i+len(part)], part) {
+		mayMatch := s[i]|anyCase == part[0]|anyCase || s[i] >= utf8.RuneSelf
+		if mayMatch && strings.EqualFold(s[i:i+len(part)], part) {
 			return true
 		}
 	}

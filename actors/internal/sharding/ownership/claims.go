@@ -26,7 +26,8 @@ type Claims struct {
 // Holds reports whether o wrote a record and has not released it.
 func (o Owner) Holds(written *recordpb.Envelope) bool {
 	writer := written.GetOwner()
-	return writer.GetNode() == o.Node && writer.GetIncarnation() == o.Incarnation && !writer.GetReleased()
+	isWriter := writer.GetNode() == o.Node && writer.GetIncarnation() == o.Incarnation
+	return isWriter && !writer.GetReleased()
 }
 
 // Writer returns the last writer of a record. It returns Nobody if the record was released or was last written by this

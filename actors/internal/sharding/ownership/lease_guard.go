@@ -198,7 +198,8 @@ func (g *Guard) try(ctx context.Context) (changed <-chan struct{}, err error) {
 	began, bound := ctx.Value(incarnationKey{}).(string)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.incarnation == "" || (bound && began != g.incarnation) {
+	replaced := bound && began != g.incarnation
+	if g.incarnation == "" || replaced {
 		// A goroutine may be delayed while the node loses its lease and acquires a new one under a new incarnation ID.
 		// The lease is then valid again, but another node may have taken over the goroutine's transfer in the meantime.
 		// If the goroutine continued, it could publish a file or deliver a webhook for a job that it no longer owns.

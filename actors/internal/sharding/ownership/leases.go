@@ -42,6 +42,11 @@ type observedLease struct {
 	unchangedSince, readAt, readEnd time.Time
 }
 
+// belongsTo reports whether the lease was read and is that of the given incarnation. l may be nil.
+func (l *observedLease) belongsTo(o Owner) bool {
+	return l != nil && l.Lease.GetIncarnation() == o.Incarnation
+}
+
 // observe records a read of a node's lease, given the read's start and end times. The lease's expiry countdown restarts
 // after a gap in observations, because the store may have been unavailable to the owner during the gap. It also
 // restarts when a lease stops being idle, because an idle owner had no reason to renew it.
@@ -50,7 +55,8 @@ func (l leases) observe(node string, now observedLease, began, ended time.Time) 
 	now.readAt = began
 	now.readEnd = ended
 	last := l[node]
-	if last != nil && last.sameRenewal(&now) && !last.Lease.GetIdle() && began.Sub(last.readEnd) < expiry(now.Lease)/2 {
+	unrenewed := last != nil && last.sameRenewal(&now) && !last.Lease.GetIdle()
+	if unrenewed && began.Sub(last.readEnd) < expiry(now.Lease)/2 {
 		now.unchangedSince = last.unchangedSince
 	}
 	l[node] = &now

@@ -217,7 +217,8 @@ func (mgr *Manager) takeUpdates() (topology *placement.Topology, changed bool) {
 	}
 	topology = mgr.updates.topology
 	changed = mgr.updates.tableChanged
-	mgr.idle = mgr.idle && !mgr.updates.topologyChanged && len(mgr.updates.finished)+len(mgr.updates.handovers) == 0
+	hasUpdates := mgr.updates.topologyChanged || len(mgr.updates.finished)+len(mgr.updates.handovers) > 0
+	mgr.idle = mgr.idle && !hasUpdates
 	mgr.updates.finished = nil
 	mgr.updates.tableChanged = false
 	mgr.updates.topologyChanged = false

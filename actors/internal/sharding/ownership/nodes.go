@@ -161,7 +161,7 @@ func (n *Nodes) usesOwners(o Owner) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	seen := n.leases[o.Node]
-	return seen != nil && seen.Lease.GetUsesOwners() && seen.Lease.GetIncarnation() == o.Incarnation
+	return seen.belongsTo(o) && seen.Lease.GetUsesOwners()
 }
 
 // Member builds a cluster member from the lease of a shard owner that gossip does not know about. It returns nil if the
@@ -170,7 +170,7 @@ func (n *Nodes) Member(o Owner) *placement.Member {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	seen := n.leases[o.Node]
-	if seen == nil || seen.Lease.GetIncarnation() != o.Incarnation || seen.Lease.GetReleased() {
+	if !seen.belongsTo(o) || seen.Lease.GetReleased() {
 		return nil
 	}
 	return &placement.Member{
@@ -191,7 +191,7 @@ func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 	switch {
 	case ended:
 		return true
-	case seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && e.Known.Sub(seen.readAt) < recentRead:
+	case seen.belongsTo(o) && e.Known.Sub(seen.readAt) < recentRead:
 		return decision == Ended
 	}
 	resolved, _, _ := n.checks.Do(o.Node+"/"+o.Incarnation, func() (any, error) { return n.Resolve(ctx, o, e), nil })
@@ -212,14 +212,15 @@ func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 func (n *Nodes) wasRevoked(ctx context.Context, o Owner, since time.Time) bool {
 	e := evidence{Known: since}
 	decision, seen := n.judge(o, e)
-	if decision != Ended && (seen == nil || seen.readAt.Before(since)) {
+	outdated := seen == nil || seen.readAt.Before(since)
+	if decision != Ended && outdated {
 		_, _, _ = n.checks.Do(o.Node, func() (any, error) {
 			n.read(ctx, o.Node)
 			return nil, nil
 		})
 		_, seen = n.judge(o, e)
 	}
-	return seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && seen.Lease.GetRevokedBy() != ""
+	return seen.belongsTo(o) && seen.Lease.GetRevokedBy() != ""
 }
 
 // IsHeld reports whether the given lease, which must have just been read, is held by a running process. It polls until

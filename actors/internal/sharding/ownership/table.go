@@ -161,9 +161,11 @@ func (h *heldShards) planRow(row *Row, n int, v *view) {
 	case row.Owner == h.self:
 		h.planOwn(row, n, v)
 	case row.Owner == Nobody || v.Ended(row.Owner):
-		if wanted || (row.Next == h.self && !yields) {
+		requested := row.Next == h.self && !yields
+		abandoned := row.Owner != Nobody && row.Next == Nobody
+		if wanted || requested {
 			*row = Row{Owner: h.self}
-		} else if successor, ok := v.Successors[v.Proposed[n]]; ok && successor != h.self && row.Owner != Nobody && row.Next == Nobody {
+		} else if successor, ok := v.Successors[v.Proposed[n]]; ok && successor != h.self && abandoned {
 			*row = Row{Owner: successor}
 		}
 	case row.Next == h.self:
@@ -196,7 +198,8 @@ func (h *heldShards) planOwn(row *Row, n int, v *view) {
 		// them, because apply does not start a requested shard. See TestIdleShardIsNotGivenToABarredNode.
 		row.Next = Nobody
 	}
-	if h.states[n] == idle && (v.Yields(n) || row.Next != Nobody) {
+	mustRelease := v.Yields(n) || row.Next != Nobody
+	if h.states[n] == idle && mustRelease {
 		to, given := v.Recipients[n]
 		if !given || row.Next != Nobody {
 			*row = Row{Owner: row.Next}

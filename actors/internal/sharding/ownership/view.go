@@ -31,7 +31,9 @@ func (mgr *Manager) view(ctx context.Context, t *placement.Topology) (v *view, r
 	for i, hasEnded := range mgr.resolve(ctx, t, suspects) {
 		o := suspects[i]
 		ended[o] = hasEnded
-		if m := member(t, o); !hasEnded && (m == nil || !m.Reachable()) {
+		m := member(t, o)
+		connected := m != nil && m.Reachable()
+		if !hasEnded && !connected {
 			unconnected = append(unconnected, o)
 		}
 	}

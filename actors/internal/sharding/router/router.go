@@ -168,7 +168,8 @@ func (rt *Router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
 
 // IsTemporary reports whether a failed request may succeed if it is retried shortly, possibly on another node.
 func (rt *Router) IsTemporary(err *errcode.Error) bool {
-	if (rt.cfg.Peers == nil && rt.cfg.Siblings == nil) || rt.stopping.Load() {
+	alone := rt.cfg.Peers == nil && rt.cfg.Siblings == nil
+	if alone || rt.stopping.Load() {
 		return false
 	}
 	return errors.Is(err, record.ErrNotHere) || err.Code == errcode.ShuttingDown

@@ -72,7 +72,9 @@ func (rt *Router) requestAmongSiblings(ctx context.Context, self placement.Membe
 	if res.Err == nil {
 		return res
 	}
-	if unanswered := res.Err.Code == errcode.ShuttingDown || !known; unanswered && r != nil && r.Op == message.OpGet {
+	unanswered := res.Err.Code == errcode.ShuttingDown || !known
+	isGet := r != nil && r.Op == message.OpGet
+	if unanswered && isGet {
 		return showRecord(r.At.Kind, body, res)
 	}
 	if res.Err.Code == errcode.NotOwner {
@@ -185,7 +187,8 @@ func (rt *Router) releaseLapsed(ctx context.Context, msg message.ForTransfer) bo
 	}
 	state := rec.State()
 	owner := rec.Envelope.GetOwner()
-	if !state.Dormant() || !state.Err.AwaitsLogin() || owner.GetRole() != recordpb.Owner_COMMAND {
+	lapsed := state.Dormant() && state.Err.AwaitsLogin()
+	if !lapsed || owner.GetRole() != recordpb.Owner_COMMAND {
 		return false
 	}
 	owner.Released = true

@@ -56,7 +56,8 @@ func (r *routes) enteredAt(m *placement.Member) time.Time {
 		return time.Now()
 	}
 	unchanged := before.State == m.State && before.Cordoned == m.Cordoned && before.Impairment == m.Impairment
-	if unchanged || (!before.Reachable() && !m.Reachable()) {
+	stillUnreachable := !before.Reachable() && !m.Reachable()
+	if unchanged || stillUnreachable {
 		return r.since[m.Name]
 	}
 	return time.Now()
