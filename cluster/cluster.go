@@ -394,7 +394,8 @@ func (c *Cluster) publish() bool {
 // checkName reports a *NameTakenError on c.failed if another instance with this node's name takes precedence.
 func (c *Cluster) checkName(counted []instance) {
 	for _, l := range counted {
-		if l.name == c.cfg.Name && l.id != c.id && l.gossip == gossipAlive {
+		namesake := l.name == c.cfg.Name && l.id != c.id
+		if namesake && l.gossip == gossipAlive {
 			select {
 			case c.failed <- &NameTakenError{Name: l.name, Addr: l.addr()}:
 			default:

@@ -72,7 +72,9 @@ func (l instance) outranks(other instance) bool {
 func current(lives []instance) []instance {
 	best := make(map[string]instance)
 	for _, l := range lives {
-		if other, ok := best[l.name]; !l.joining && (!ok || l.outranks(other)) {
+		other, ok := best[l.name]
+		isBest := !ok || l.outranks(other)
+		if !l.joining && isBest {
 			best[l.name] = l
 		}
 	}

@@ -158,7 +158,8 @@ func (p *planner) plan(work []Work) (moves []Move, planned bool) {
 func (p *planner) fullest() (best *party) {
 	for _, n := range p.parties {
 		canGive := n.surplus > 0 && n.offer.Total > 0 && n.offer.Smallest > 0
-		if canGive && (best == nil || n.atLeast > best.atLeast) {
+		fuller := best == nil || n.atLeast > best.atLeast
+		if canGive && fuller {
 			best = n
 		}
 	}
@@ -174,7 +175,8 @@ func (p *planner) next(from *party, work []Work) (to *party, at int) {
 			continue
 		}
 		worthwhile := n.shortfall+from.refill > 0 && pays(from, n, smallest)
-		if worthwhile && (to == nil || n.atMost < to.atMost) {
+		emptier := to == nil || n.atMost < to.atMost
+		if worthwhile && emptier {
 			to = n
 		}
 	}

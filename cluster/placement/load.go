@@ -122,7 +122,9 @@ func Roomiest(loads map[string]Load, added map[string]int) string {
 			continue
 		}
 		demand := float64(l.Running+l.Waiting+added[name]+1) / float64(l.Slots)
-		if best == "" || demand < least || (demand == least && name < best) {
+		winsTie := demand == least && name < best
+		better := demand < least || winsTie
+		if best == "" || better {
 			best = name
 			least = demand
 		}

@@ -38,7 +38,7 @@ func Eligible(members []Member) []Member {
 
 // rank returns a member's placement preference; lower is better.
 func rank(m *Member) int {
-	unable := m.Impairment != "" && m.Impairment != Shortage && m.Impairment != NoRoute && m.Impairment != NoRootAnywhere
+	unable := !slices.Contains([]Impairment{"", Shortage, NoRoute, NoRootAnywhere}, m.Impairment)
 	switch {
 	case m.Impairment == Outdated: // ranks below members that only lost access to the state store
 		return 7
@@ -105,7 +105,8 @@ func best(candidates []Member, domain string, key []byte) string {
 		if weighted {
 			drawn = weightOf(c) / -math.Log(drawn)
 		}
-		if drawn > highest || (drawn == highest && c.Name < owner) {
+		winsTie := drawn == highest && c.Name < owner
+		if drawn > highest || winsTie {
 			owner = c.Name
 			highest = drawn
 		}

@@ -80,7 +80,8 @@ func (m *Speedometer) add(total int64, server uint64, now time.Time) {
 	}
 	first := m.samples[0]
 	elapsed := now.Sub(first.at)
-	if elapsed >= speedWindow || (elapsed >= minMeasured && total > first.total) {
+	measurable := elapsed >= minMeasured && total > first.total
+	if elapsed >= speedWindow || measurable {
 		m.speed = max(1, int64(float64(total-first.total)/elapsed.Seconds()))
 		m.server = server
 		if slices.ContainsFunc(m.samples, func(s sample) bool { return s.server != server }) {

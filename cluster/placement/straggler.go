@@ -55,12 +55,14 @@ type helper struct {
 
 // newHelper builds a helper from a node's load, and reports whether that node can help the straggler.
 func newHelper(name string, l, straggler Load) (helper, bool) {
-	if l.Closed || l.room() <= 0 || straggler.speed() == 0 {
+	hasRoom := !l.Closed && l.room() > 0
+	if !hasRoom || straggler.speed() == 0 {
 		return helper{}, false
 	}
 	h := helper{backlog: l.backlog(), name: name, room: l.room()}
 	h.speed = float64(expectedSpeed(l, straggler))
-	h.worthLoss = straggler.Waiting > 0 || (l.Server != 0 && l.Server == straggler.Server)
+	sameServer := l.Server != 0 && l.Server == straggler.Server
+	h.worthLoss = straggler.Waiting > 0 || sameServer
 	sizesKnown := l.Remaining > 0 || l.Waiting == 0
 	h.idle = h.time() <= moveTime
 	if !h.idle && l.Speed > 0 {
