@@ -72,5 +72,6 @@ func (c dataDirChoice) isUnfit(folder string) bool {
 	_, err = c.lock(f)
 	info, statErr := f.Stat()
 	_ = errors.Join(f.Close(), os.Remove(f.Name())) // the file is empty
-	return err != nil || (statErr == nil && info.Mode().Perm()&0o077 != 0)
+	exposed := statErr == nil && info.Mode().Perm()&0o077 != 0
+	return err != nil || exposed
 }

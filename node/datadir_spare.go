@@ -43,7 +43,8 @@ func SpareDataDir(usual string, use SpareUse) string {
 	}
 	err := checkRoom(usual)
 	diskIsAtFault := isFull(err) || errors.Is(err, syscall.EROFS)
-	if err == nil || (use.Explicit && !diskIsAtFault) {
+	mustStay := use.Explicit && !diskIsAtFault
+	if err == nil || mustStay {
 		return usual
 	}
 	spares, key := spareFolders(usual)

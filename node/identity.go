@@ -78,7 +78,8 @@ func (id *identity) Matches(spec *request.Spec) bool {
 
 // Backends implements ends.Identity.
 func (id *identity) Backends(spec *request.Spec) *backend.Resolver {
-	if (id.library || spec.Settings.Identity != "") && id.isForOtherServer(spec) {
+	boundToServer := id.library || spec.Settings.Identity != ""
+	if boundToServer && id.isForOtherServer(spec) {
 		return id.nobody
 	}
 	return id.own

@@ -49,7 +49,9 @@ func (m *member) findContact(ctx context.Context) (contact string) {
 // at the same time, at least the later one sees the other's lease.
 func (m *member) findOthers(incarnation string) {
 	// In the common case all running nodes have already been joined, so this node is ready immediately.
-	if leases, err := m.unjoinedNodes(m.running); m.gossip == nil || (err == nil && len(leases) == 0) {
+	leases, err := m.unjoinedNodes(m.running)
+	allJoined := err == nil && len(leases) == 0
+	if m.gossip == nil || allJoined {
 		m.node.readiness.apart.Store(false)
 		return
 	}

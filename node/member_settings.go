@@ -121,7 +121,8 @@ func (m *member) warnOfMembers() {
 	// A stopping node also announces that it is draining, so check this node's role instead of its gossip state.
 	excused := m.self.Role.Draining || m.self.Role.Cordoned
 	var err error
-	if excused && !slices.ContainsFunc(others, func(other actors.Member) bool { return !other.Draining && !other.Cordoned }) {
+	takesJobs := func(other actors.Member) bool { return !other.Draining && !other.Cordoned }
+	if excused && !slices.ContainsFunc(others, takesJobs) {
 		err = fmt.Errorf("cannot start jobs while all running nodes are drained or cordoned; run 'godwit node uncordon %s'", n.cfg.Name)
 	}
 	n.warn(warnDrained, err)

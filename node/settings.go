@@ -130,7 +130,9 @@ func (n *Node) openOwnBackends(settings *Settings) (*backend.Resolver, error) {
 	own := accounts{environments: settings.Stores, findToken: findOwnToken}
 	files := n.fileStore
 	groups, _ := os.Getgroups()
-	if group := n.role.embed.Group; group != 0 && (os.Geteuid() == 0 || slices.Contains(groups, group)) {
+	group := n.role.embed.Group
+	mayUseGroup := os.Geteuid() == 0 || slices.Contains(groups, group)
+	if group != 0 && mayUseGroup {
 		files = files.WithGroup(group)
 	}
 	return n.newResolver(n.access, routes, settings.SSH, settings.Hub, objects, own, files), nil

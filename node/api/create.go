@@ -94,7 +94,8 @@ func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bo
 	// it could acknowledge the transfer. Members of a completion group are not recreated, because the group has already
 	// counted them.
 	isSingleDownload := w.Direction != request.Upload && w.CompletionGroup == ""
-	if errcode.Has(err, errcode.IDConflict) && w.OfApplication() && isSingleDownload {
+	mayPurge := w.OfApplication() && isSingleDownload
+	if errcode.Has(err, errcode.IDConflict) && mayPurge {
 		if _, err = s.engine.Command(ctx, w.ID, transfer.Purge{Named: true}, ""); err == nil {
 			view, _, err = s.engine.Create(ctx, w.Spec, start)
 		}

@@ -188,7 +188,8 @@ func (s *submitter) Submit(ctx context.Context, spec *request.Spec, replace bool
 	s.generateSecrets(ctx, &s.wanted)
 	view, err := s.create(ctx, &s.wanted, s.start, replace)
 	// The URLs of one file may differ in a session ID. In a list, though, one entry could overwrite the file of another.
-	if errcode.Has(err, errcode.NameCollision) && s.ifExists == current.Overwrite && !s.Listed {
+	mayReplace := s.ifExists == current.Overwrite && !s.Listed
+	if errcode.Has(err, errcode.NameCollision) && mayReplace {
 		s.ReplaceOtherURL = true
 		return s.create(ctx, &s.wanted, s.start, replace)
 	}

@@ -17,7 +17,10 @@ var unknownOutcome = lazyregexp.New(` and may or may not have taken effect|; che
 // explainOutage adds the state store's last error to the error of a call that got no response.
 func (i interceptor) explainOutage(spec connect.Spec, err error) error {
 	e, ok := errors.AsType[*errcode.Error](err)
-	if !ok || i.storeError == nil || (e.Code != errcode.StoreUnavailable && e.Code != errcode.ShuttingDown) {
+	if !ok || i.storeError == nil {
+		return err
+	}
+	if e.Code != errcode.StoreUnavailable && e.Code != errcode.ShuttingDown {
 		return err
 	}
 	explained := *e

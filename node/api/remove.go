@@ -29,7 +29,10 @@ func (s *service) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest, s
 	if e := cmp.Or(placeErr, specErr, wildcardErr, retriesErr); e != nil {
 		return e
 	}
-	if f := wildcard.Filter; f.MinSize != 0 || f.MaxSize != 0 || f.MinAge != 0 || f.MaxAge != 0 {
+	f := wildcard.Filter
+	limitsSize := f.MinSize != 0 || f.MaxSize != 0
+	limitsAge := f.MinAge != 0 || f.MaxAge != 0
+	if limitsSize || limitsAge {
 		return errcode.Invalid(errcode.Filter, "wildcard", "size and age limits must be set in filter")
 	}
 	spec.SortFirst = req.GetSortFirst()

@@ -322,7 +322,8 @@ func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, se
 		run := state.Numbered(number)
 		m := s.detailed(ctx, state, run)
 		changed := !proto.Equal(m, last)
-		if waits := state.Outage.Err != nil || (!changed && m.GetReason() != ""); !waits {
+		blocked := !changed && m.GetReason() != ""
+		if state.Outage.Err == nil && !blocked {
 			pause = min(pause, lastSyncPoll)
 		}
 		if changed {

@@ -26,8 +26,9 @@ func (s syncService) create(ctx context.Context, spec *plan.Spec, req *pb.Create
 func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncRequest) (*syncs.State, error) {
 	selectsFiles := req.GetFailed() || len(req.GetFiles()) > 0
 	previews := req.GetDryRun() || req.GetPreview() != nil
+	hasOptions := selectsFiles || previews
 	switch {
-	case req.GetKeepOrder() && (selectsFiles || previews):
+	case req.GetKeepOrder() && hasOptions:
 		return nil, errcode.Invalid(errcode.Field, "keepOrder", "keepOrder cannot be used with other options")
 	case req.GetKeepOrder():
 		return s.syncs.Repeat(ctx, name)

@@ -21,7 +21,8 @@ func (c changes) since(t *pb.Transfer) (added []*pb.Range, restarted bool) {
 	if before == nil {
 		return now.GetRanges(), false
 	}
-	if before.GetRestarts() != now.GetRestarts() || (before.GetGeneration() != now.GetGeneration() && before.GetGeneration() > 0) {
+	newGeneration := before.GetGeneration() != now.GetGeneration() && before.GetGeneration() > 0
+	if before.GetRestarts() != now.GetRestarts() || newGeneration {
 		return now.GetRanges(), true
 	}
 	return without(now.GetRanges(), before.GetRanges()), false

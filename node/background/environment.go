@@ -90,7 +90,8 @@ func isSetting(name string) bool {
 // may omit the scheme.
 func isSecret(name, value string) bool {
 	isURL := slices.Contains(variablesOf(proxySetting, stored), name) || strings.Contains(value, "://")
-	return classOf(name) == hashed || (isURL && strings.Contains(value, "@"))
+	mayHavePassword := isURL && strings.Contains(value, "@")
+	return classOf(name) == hashed || mayHavePassword
 }
 
 // environmentOf returns this process's Environment, using the given variables.

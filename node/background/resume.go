@@ -54,7 +54,8 @@ func (f Folder) Pause(transfers []string, sync string) (failed error) {
 		return found
 	}
 	for _, t := range idle {
-		if t.Owner != Failed && (slices.ContainsFunc(t.Transfers, isPaused) || slices.Contains(t.syncNames(), sync)) {
+		listed := slices.ContainsFunc(t.Transfers, isPaused) || slices.Contains(t.syncNames(), sync)
+		if t.Owner != Failed && listed {
 			failed = errors.Join(failed, f.move(t.Name, Paused))
 		}
 	}
@@ -65,7 +66,8 @@ func (f Folder) Pause(transfers []string, sync string) (failed error) {
 func (f Folder) Dismiss(transfer, sync string) (failed error) {
 	idle, _ := f.Idle() // unreadable tickets cannot match
 	for _, t := range idle {
-		if t.Owner == Failed && (slices.Contains(t.Transfers, transfer) || slices.Contains(t.syncNames(), sync)) {
+		listed := slices.Contains(t.Transfers, transfer) || slices.Contains(t.syncNames(), sync)
+		if t.Owner == Failed && listed {
 			failed = errors.Join(failed, f.Remove(t.Name))
 		}
 	}

@@ -48,7 +48,8 @@ func (f Folder) BeganThen(t *Ticket) bool {
 // RanThen is like [Folder.BeganThen], but returns false if the shell could not find or execute the program.
 func (f Folder) RanThen(t *Ticket) bool {
 	code := firstLine(f.thenPath(t.Name))
-	return f.BeganThen(t) && code != "126" && code != "127"
+	executable := code != "126" && code != "127"
+	return f.BeganThen(t) && executable
 }
 
 // Outcome is the result of a ticket's jobs, as passed to its shell command.

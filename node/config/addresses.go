@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -54,8 +55,9 @@ func (c *Config) checkExposure() error {
 	if c.TLSCA != "" && c.TLSCert == "" {
 		return Errorf("tls-ca", "requires tls-cert and tls-key")
 	}
+	protectsAPI := c.APITokenFile != "" && c.TLSCert != ""
 	switch {
-	case c.ClientCerts != "" && c.ClientCerts != "required" && c.ClientCerts != "optional":
+	case !slices.Contains([]string{"", "required", "optional"}, c.ClientCerts):
 		return Errorf("client-certs", "must be required or optional")
 	case c.ClientCerts == "required" && c.TLSCA == "":
 		return Errorf("client-certs", "cannot require certificates without tls-ca")
@@ -66,7 +68,7 @@ func (c *Config) checkExposure() error {
 		return Errorf("gossip-addr", "%s is not a loopback address: set gossip-key-file, or set insecure", c.GossipAddr)
 	case !IsLoopback(c.RemoteAddr) && c.TLSCA == "":
 		return Errorf("remote-addr", "%s is not a loopback address: set tls-cert, tls-key and tls-ca, or set insecure", c.RemoteAddr)
-	case !IsLoopback(c.APIAddr) && (c.APITokenFile == "" || c.TLSCert == ""):
+	case !IsLoopback(c.APIAddr) && !protectsAPI:
 		return Errorf("api-addr", "%s is not a loopback address: set api-token-file, tls-cert and tls-key, or set insecure", c.APIAddr)
 	}
 	return nil

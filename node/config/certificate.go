@@ -108,7 +108,8 @@ func (c *Certificate) forCaller(*tls.ClientHelloInfo) (*tls.Config, error) {
 // CloseUntrusted closes an API connection after the current request if the client's CA was removed from tls-ca.
 func (c *Certificate) CloseUntrusted(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 && checkRoot(r.TLS, c.loaded.Load().authorities) != nil {
+		verified := r.TLS != nil && len(r.TLS.VerifiedChains) > 0
+		if verified && checkRoot(r.TLS, c.loaded.Load().authorities) != nil {
 			w.Header().Set("Connection", "close")
 		}
 		next.ServeHTTP(w, r)
@@ -184,8 +185,9 @@ func (c *credentials) forNode() *tls.Config {
 // isNode reports whether a certificate belongs to a node, not to an API client. Both come from the
 // same CA, but a node's certificate is valid for both sides of a connection.
 func isNode(c *x509.Certificate) bool {
-	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 ||
-		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
+	unrestricted := len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0
+	forServers := slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
+	return unrestricted || forServers
 }
 
 // loadKeyPair is like [tls.LoadX509KeyPair], but accepts files in any text encoding.

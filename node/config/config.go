@@ -415,7 +415,8 @@ func (c *Config) checkSecrets() error {
 			continue
 		}
 		err := secret.Check(file.path, file.forbidden)
-		if errors.Is(err, os.ErrNotExist) && c.KeysDir != "" && filepath.Dir(file.path) == filepath.Clean(c.KeysDir) {
+		inKeysDir := c.KeysDir != "" && filepath.Dir(file.path) == filepath.Clean(c.KeysDir)
+		if errors.Is(err, os.ErrNotExist) && inKeysDir {
 			return &Error{Key: "keys-dir", Message: "must be a folder created by 'godwit certs node'", Err: err}
 		}
 		if err != nil {

@@ -126,7 +126,9 @@ func ChangedCopies(dir string) (paths []string) {
 		original, written := readWithTime(filepath.Join(dir, name))
 		for _, certificate := range certificates {
 			path := filepath.Join(dir, filepath.Dir(certificate), name)
-			if data, changed := readWithTime(path); original != "" && data != original && changed.After(written) {
+			data, changed := readWithTime(path)
+			differs := original != "" && data != original
+			if differs && changed.After(written) {
 				paths = append(paths, path)
 			}
 		}

@@ -219,7 +219,8 @@ func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 	}
 	kind := parseKey(one.Key).kind
 	isDisposable := kind == kindLink || kind == kindBatch
-	if c.Repair && isDisposable && c.isUseless(ctx, one, cause) {
+	mayDiscard := c.Repair && isDisposable
+	if mayDiscard && c.isUseless(ctx, one, cause) {
 		if err := record.Discard(ctx, c.Records, one.Key); err != nil {
 			f.Detail += "; failed to delete: " + err.Error()
 		} else {

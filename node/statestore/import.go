@@ -157,7 +157,7 @@ func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cl
 	}
 	return version, eachKey(ctx, records, "", func(page []string) error {
 		for _, key := range page {
-			if kind := parseKey(key).kind; kind != kindProbe && kind != kindCluster && kind != kindTeams {
+			if !slices.Contains([]string{kindProbe, kindCluster, kindTeams}, parseKey(key).kind) {
 				return fmt.Errorf("%w: another process wrote %s", ErrInUse, key)
 			}
 		}

@@ -86,7 +86,8 @@ func (c *claims) add(t *recordpb.Transfer) {
 	into := c.open
 	// Treat a failed transfer as unfinished if it may have started an upload, because a retry would look for that
 	// upload.
-	if phase.Terminal() && (phase != transfer.PhaseFailed || !t.GetMaybeBegun()) {
+	mayHaveUpload := phase == transfer.PhaseFailed && t.GetMaybeBegun()
+	if phase.Terminal() && !mayHaveUpload {
 		into = c.ended
 	}
 	into[destination] = true
@@ -174,7 +175,8 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 			deletable = false
 		}
 		f := Finding{Severity: SeverityWarning, Subject: s.url(), Detail: why, Size: s.size()}
-		if c.Repair && deletable && claims.unreadable == 0 {
+		mayRepair := c.Repair && claims.unreadable == 0
+		if mayRepair && deletable {
 			if f.Removed, err = c.remove(ctx, s); err != nil {
 				f.Detail += "; failed to delete: " + err.Error()
 			}

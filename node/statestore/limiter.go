@@ -50,7 +50,8 @@ func (q *queue) len() int { return q.waiting.Len() + q.handovers.Len() }
 // pop removes the next request from a queue that is not empty.
 func (q *queue) pop() chan int {
 	from := &q.waiting
-	q.handoverLast = q.handovers.Len() > 0 && (!q.handoverLast || from.Len() == 0)
+	handoversTurn := !q.handoverLast || from.Len() == 0
+	q.handoverLast = q.handovers.Len() > 0 && handoversTurn
 	if q.handoverLast {
 		from = &q.handovers
 	}

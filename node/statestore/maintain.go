@@ -134,7 +134,8 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 		// key.
 		guess := &guessedKey{sealer: sealer}
 		check.Sealer = guess
-		if cfg.SecretsKeyFile != "" || (at.Dir == filepath.Join(cfg.DataDir, config.StateFolder) && sealer != nil) {
+		hasOwnKey := at.Dir == filepath.Join(cfg.DataDir, config.StateFolder) && sealer != nil
+		if cfg.SecretsKeyFile != "" || hasOwnKey {
 			check.Sealer = sealer
 		}
 		if err := addPlaces(&check, cfg, at, buckets); err != nil {

@@ -108,7 +108,8 @@ func Await(ctx context.Context, log *slog.Logger, step func() error) error {
 // isTemporary reports whether a state store error may resolve without a configuration change.
 func isTemporary(err error) bool {
 	response, ok := errors.AsType[*s3.ResponseError](err)
-	if (ok && response.Code == s3.CodeNoBucket) || storage.KindOf(err) == storage.ErrGone {
+	noBucket := ok && response.Code == s3.CodeNoBucket
+	if noBucket || storage.KindOf(err) == storage.ErrGone {
 		return false
 	}
 	return errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable})

@@ -38,7 +38,9 @@ func (g Guard) Authenticate(next http.Handler) http.Handler {
 				"%v: to serve other users, write a random token to a file and start the node with --api-token-file FILE", err))
 			return
 		}
-		if q := r.URL.Query(); g.Tokens != nil && (q.Has("token") || q.Has("access_token")) {
+		q := r.URL.Query()
+		tokenInURL := q.Has("token") || q.Has("access_token")
+		if g.Tokens != nil && tokenInURL {
 			Refuse(w, r, http.StatusBadRequest, errcode.Errorf(errcode.Auth, "token must be sent in the Authorization header, not in the URL"))
 			return
 		}

@@ -55,7 +55,8 @@ func discardBody(w http.ResponseWriter, r *http.Request) {
 	// Set the deadline even if the body is not drained here, because net/http itself reads and discards part of an
 	// unread body.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
-	if r.ContentLength > 0 && r.ContentLength <= MaxListRequest && r.Header.Get("Expect") == "" {
+	small := r.ContentLength > 0 && r.ContentLength <= MaxListRequest
+	if small && r.Header.Get("Expect") == "" {
 		_, _ = io.Copy(io.Discard, r.Body) // the request is denied either way
 	}
 }

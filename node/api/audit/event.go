@@ -120,7 +120,9 @@ func (e *Event) Fail(err error) {
 		if known.Code == errcode.AuthExpired && l.Kind != "" {
 			return // the call was allowed at first and may have read or changed data
 		}
-		if status := known.Code.Info().HTTP; status == http.StatusUnauthorized || status == http.StatusForbidden || known.Code == errcode.NamespaceNotFound {
+		status := known.Code.Info().HTTP
+		denied := status == http.StatusUnauthorized || status == http.StatusForbidden
+		if denied || known.Code == errcode.NamespaceNotFound {
 			l.Kind = Refusal
 		}
 	})

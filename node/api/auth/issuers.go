@@ -99,7 +99,8 @@ func (s Issuers) Verify(ctx context.Context, raw string) (Claims, error) {
 		return Claims{}, refusedToken("expected audience %q, got %.200s", i.cfg.Audience, fmt.Sprintf("%q", token.Audience))
 	}
 	var claims claimSet
-	if token.Subject == "" || len(token.Subject) > maxSubject || token.Claims(&claims) != nil {
+	validSubject := token.Subject != "" && len(token.Subject) <= maxSubject
+	if !validSubject || token.Claims(&claims) != nil {
 		return Claims{}, refusedToken("subject must be 1 to %d bytes long", maxSubject)
 	}
 	valid := claims.read(token.Subject, i.cfg.GroupsClaim)

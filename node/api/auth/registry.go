@@ -214,7 +214,8 @@ func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot
 		return s, nil
 	}
 	f, failing := r.startRefresh()
-	if age < limit || (failing && age < outageAge) {
+	bridgesOutage := failing && age < outageAge
+	if age < limit || bridgesOutage {
 		return s, nil
 	}
 	var timedOut <-chan time.Time

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"godwit/actors/record"
@@ -27,7 +28,7 @@ const (
 const Anonymous = "api"
 
 // OfCluster reports whether a role applies to the cluster instead of one namespace.
-func (r Role) OfCluster() bool { return r == Monitor || r == Operator || r == Root }
+func (r Role) OfCluster() bool { return slices.Contains([]Role{Monitor, Operator, Root}, r) }
 
 // Grant is a role in a namespace. The namespace is empty for cluster roles.
 type Grant struct {
@@ -73,7 +74,9 @@ type Scope struct {
 // includes reports whether the scope covers the tokens and bindings of the namespace ns; "" means
 // the cluster.
 func (s Scope) includes(ns string) bool {
-	return (ns != "" || s.Cluster) && (s.Namespace == "" || s.Namespace == home(ns))
+	levelFits := ns != "" || s.Cluster
+	namespaceFits := s.Namespace == "" || s.Namespace == home(ns)
+	return levelFits && namespaceFits
 }
 
 // home returns the namespace within which a token's name must be unique: ns, or the default namespace for cluster-wide

@@ -197,11 +197,13 @@ func (r Rules) checkNear(at, field string) *errcode.Error {
 		denied.Message = shown + " is reserved for the node's temporary upload data; choose another location"
 	case r.isRecord(at):
 		denied.Message = shown + " is reserved for the node's state; choose another location"
-	case isFile && !r.Personal && !isBelow(r.Roots, path):
+	case !isFile:
+		return nil
+	case !r.Personal && !isBelow(r.Roots, path):
 		denied.Message = r.outside(path)
-	case isFile && (r.isForeign(path) || r.isForeign(resolved)):
+	case r.isForeign(path) || r.isForeign(resolved):
 		denied.Message = path + " belongs to another namespace, or did and was not assigned again (see 'godwit namespace set --help')"
-	case isFile && !r.namesOnly && r.isPrivate(resolved):
+	case !r.namesOnly && r.isPrivate(resolved):
 		denied.Message = path + " is reserved for the node's state or keys; choose another path"
 	default:
 		return nil
@@ -274,7 +276,9 @@ func (r Rules) checkWebhook(url string) *errcode.Error {
 func isBelow(roots []string, path string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool {
 		rel, err := filepath.Rel(root, path)
-		return err == nil && filepath.IsLocal(rel) && (rel != "." || strings.HasSuffix(path, "/"))
+		inside := err == nil && filepath.IsLocal(rel)
+		namesRoot := rel == "." && !strings.HasSuffix(path, "/")
+		return inside && !namesRoot
 	})
 }
 

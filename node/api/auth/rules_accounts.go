@@ -67,8 +67,9 @@ func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 		return e
 	}
 	o := &spec.Outgoing
+	reachesOtherHosts := len(o.AllowedHosts) > 0 || o.Protocol == outgoing.ProtocolS3
 	switch {
-	case spec.Destination.Account.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == outgoing.ProtocolS3):
+	case spec.Destination.Account.Remote != "" && reachesOtherHosts:
 		return errcode.Invalid(errcode.Field, "upload", "additional hosts and presigned URLs cannot be used when uploading to a remote")
 	case !r.Personal && (reroutes(&spec.Source) || reroutes(&spec.Destination)):
 		return errcode.Invalid(errcode.Field, "network", "network settings of a remote cannot be overridden on a service; omit proxies, certificates and keys")

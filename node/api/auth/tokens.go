@@ -82,7 +82,9 @@ func addToken(m *recordpb.Teams, token *recordpb.Token, now time.Time) error {
 		return err
 	}
 	m.Tokens = slices.DeleteFunc(m.Tokens, func(t *recordpb.Token) bool {
-		return t.GetNamespace() == token.GetNamespace() && t.GetName() == token.GetName() && t.Expires != nil && !now.Before(t.GetExpires().AsTime())
+		sameName := t.GetNamespace() == token.GetNamespace() && t.GetName() == token.GetName()
+		expired := t.Expires != nil && !now.Before(t.GetExpires().AsTime())
+		return sameName && expired
 	})
 	count := 0
 	for _, t := range m.GetTokens() {

@@ -33,12 +33,16 @@ func ToBriefMessage(view *record.View) *pb.Transfer {
 
 // isUneventful reports whether a transfer has not started yet, or completed with nothing notable to report.
 func isUneventful(st *transfer.State) bool {
-	if st.Err != nil || st.Restarts > 0 || st.Spec.Webhook != nil || st.Spec.Resolver.URL != "" {
+	hadTrouble := st.Err != nil || st.Restarts > 0
+	hasHooks := st.Spec.Webhook != nil || st.Spec.Resolver.URL != ""
+	if hadTrouble || hasHooks {
 		return false
 	}
 	switch st.Phase {
 	case transfer.PhaseIdle, transfer.PhaseQueued:
-		return st.Attempts == 0 && st.Done() == 0 && st.WaitReason == "" && len(st.Pauses) == 0
+		begun := st.Attempts != 0 || st.Done() != 0
+		waits := st.WaitReason != "" || len(st.Pauses) > 0
+		return !begun && !waits
 	case transfer.PhaseCompleted:
 		named := slices.ContainsFunc(st.Response.Headers, isDisposition)
 		return !named && !st.Skipped && !st.Spec.RemoveSource && st.Warning() == nil

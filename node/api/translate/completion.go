@@ -109,10 +109,11 @@ func taskField(e *errcode.Error) *errcode.Error {
 // oneTask returns an error if the group has more than one task. The error names the extra field.
 func oneTask(m *pb.CompletionGroup) *errcode.Error {
 	field := ""
+	hasHook := m.GetWebhook() != nil || m.GetExec() != ""
 	switch {
 	case m.GetWebhook() != nil && m.GetExec() != "":
 		field = "exec"
-	case m.GetSubmit() != nil && (m.GetWebhook() != nil || m.GetExec() != ""):
+	case m.GetSubmit() != nil && hasHook:
 		field = "submit"
 	default:
 		return nil

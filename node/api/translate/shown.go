@@ -39,7 +39,8 @@ func DestinationFile(m *pb.Transfer) string {
 	url := m.GetDestination().GetUrl()
 	name := m.GetUpload().GetName()
 	protocol := outgoing.Protocol(m.GetUpload().GetChosenProtocol())
-	if name != "" && (protocol.AppendsName() || place.SchemeOf(url).ServesFiles()) {
+	takesName := protocol.AppendsName() || place.SchemeOf(url).ServesFiles()
+	if name != "" && takesName {
 		return place.BelowURL(url, name)
 	}
 	return url

@@ -132,7 +132,8 @@ func (n Names) readSyncEnd(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 // SyncField rewrites an error's field name to its path in a CreateSync request.
 func SyncField(e *errcode.Error) *errcode.Error {
 	field, inTemplate := strings.CutPrefix(e.Field, "template.")
-	if !inTemplate && !strings.HasPrefix(field, "source.") && !strings.HasPrefix(field, "destination.") {
+	ofEndpoint := strings.HasPrefix(field, "source.") || strings.HasPrefix(field, "destination.")
+	if !inTemplate && !ofEndpoint {
 		return fieldOf(e, (*pb.Sync)(nil), "sync", nil)
 	}
 	inner := *e

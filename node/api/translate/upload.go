@@ -25,7 +25,8 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 	if upload.GetStream() && hasSource {
 		return unsupported("upload.stream", "streaming upload cannot have a source or form; send the content with PUT /v1/transfers/ID/content")
 	}
-	if directionOf(m) != request.Upload && !upload.GetSpooled() && !upload.GetStream() {
+	fromClient := upload.GetSpooled() || upload.GetStream()
+	if directionOf(m) != request.Upload && !fromClient {
 		return unsupported("upload", "upload options require direction UPLOAD")
 	}
 	for _, part := range m.GetUpload().GetForm().GetParts() {

@@ -89,7 +89,8 @@ func hasMoved(t *background.Ticket, newer string) bool {
 		_, beforeErr := os.Stat(before[i])
 		_, afterErr := os.Stat(after[i])
 		existed := i == program || slices.Contains(t.Group.Paths, before[i])
-		if existed && errors.Is(beforeErr, os.ErrNotExist) && afterErr == nil {
+		gone := existed && errors.Is(beforeErr, os.ErrNotExist)
+		if gone && afterErr == nil {
 			return true
 		}
 	}

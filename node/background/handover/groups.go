@@ -139,11 +139,16 @@ func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call 
 func (n *Node) cancelGroup(ctx context.Context, req *pb.CancelCompletionGroupRequest, call call) (proto.Message, error) {
 	response, err := n.start(ctx, req, call)
 	for _, t := range n.folder().All() {
-		if err == nil && t.Group != nil && t.Group.ID == req.GetId() && !n.folder().BeganThen(t) {
+		if err == nil && n.hasPendingCommand(t, req.GetId()) {
 			err = handoverError(n.folder().Remove(t.Name))
 		}
 	}
 	return response, err
+}
+
+// hasPendingCommand reports whether t is the ticket of the given group, and its command has not started.
+func (n *Node) hasPendingCommand(t *background.Ticket, group string) bool {
+	return t.Group != nil && t.Group.ID == group && !n.folder().BeganThen(t)
 }
 
 // ticketPoll is the interval at which awaitCommand reads the tickets.
@@ -155,7 +160,7 @@ func (n *Node) awaitCommand(ctx context.Context, id string) {
 	if g, err := n.Client.CompletionGroup(ctx, id); err != nil || !HasFired(g) {
 		return // the node will reject the deletion, or there is no command to run
 	}
-	isDue := func(t *background.Ticket) bool { return t.Group != nil && t.Group.ID == id && !n.folder().BeganThen(t) }
+	isDue := func(t *background.Ticket) bool { return n.hasPendingCommand(t, id) }
 	for tick := time.Tick(ticketPoll); ctx.Err() == nil; <-tick {
 		tickets, _ := n.folder().Followed() // no worker runs the command of an unreadable ticket
 		if !slices.ContainsFunc(tickets, isDue) {

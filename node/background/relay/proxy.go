@@ -61,7 +61,8 @@ var errRefused = errors.New("node rejected the request")
 func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	contentType, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";") // the node checks the API revision
 	request, response := messagesOf(r.URL.Path)
-	if request == nil || (contentType != "application/proto" && contentType != "application/json") {
+	decodable := contentType == "application/proto" || contentType == "application/json"
+	if request == nil || !decodable {
 		return p.node.Do(r)
 	}
 	// Ignore the client's cancellation, so that any jobs this call starts are still handed to the background worker if

@@ -21,7 +21,8 @@ import (
 // rootOf returns the deepest root that contains a path, or nil.
 func (w *Watcher) rootOf(path string) (found *root) {
 	for _, r := range w.roots {
-		if contains(r.path, path) && (found == nil || len(r.path) > len(found.path)) {
+		deeper := found == nil || len(r.path) > len(found.path)
+		if contains(r.path, path) && deeper {
 			found = r
 		}
 	}

@@ -42,7 +42,9 @@ func (w *Watcher) settle(ctx context.Context, r *root) error {
 	if s := r.state.Load(); accepted || (s.condition == lost && len(w.Members()) > 0) {
 		_ = w.Load(ctx) // another node may have stored an identity unnoticed
 	}
-	if known := r.state.Load().RootIdentity; accepted || known.ID == "" || known.ID == emptyID {
+	known := r.state.Load().RootIdentity
+	unclaimed := known.ID == "" || known.ID == emptyID
+	if accepted || unclaimed {
 		if err := w.claim(ctx, r, known); err != nil {
 			return err
 		}

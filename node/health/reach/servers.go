@@ -121,7 +121,8 @@ func (ss *Servers) review(context.Context) {
 		default:
 			s.silence = 0
 		}
-		if s.silence >= slowResponse || (s.dialing > 0 && s.silence >= slowDial) {
+		dialIsSlow := s.dialing > 0 && s.silence >= slowDial
+		if s.silence >= slowResponse || dialIsSlow {
 			ss.startComparison(s)
 		}
 		stuck = append(stuck, ss.stuckAt(s)...)
@@ -221,7 +222,8 @@ func (ss *Servers) delayFailure(ctx context.Context, c *observedConn) (cause str
 		found := c.server.finding
 		ss.mu.Unlock()
 		undecided := comparing != nil && found == finding{}
-		if !undecided && (found.probingPeer == "" || c.record == "") {
+		mayMove := found.probingPeer != "" && c.record != ""
+		if !undecided && !mayMove {
 			return found.cause
 		}
 		select {
@@ -311,7 +313,8 @@ func (c *observedConn) Close() error {
 		c.server.open--
 		// Ignore an unanswered connection if others are still open, because it may be the write-only data connection of
 		// an FTP upload.
-		if c.asked.Load() && !c.answered.Load() && c.server.open == 0 {
+		unanswered := c.asked.Load() && !c.answered.Load()
+		if unanswered && c.server.open == 0 {
 			c.all.startComparison(c.server)
 		}
 		c.all.mu.Unlock()

@@ -97,7 +97,8 @@ func (s *Server) SetAlias(alias string) { s.alias.Store(&alias) }
 // accepts reports whether a request for an incarnation is meant for this server.
 func (s *Server) accepts(incarnation string) bool {
 	alias := s.alias.Load()
-	return incarnation == *s.incarnation.Load() || (alias != nil && incarnation == *alias)
+	isAlias := alias != nil && incarnation == *alias
+	return incarnation == *s.incarnation.Load() || isAlias
 }
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {

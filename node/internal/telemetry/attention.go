@@ -47,7 +47,8 @@ func (g *attentionGauge) Collect(out chan<- prometheus.Metric) {
 func (s *syncMetrics) countTroubled() (n int) {
 	for _, value := range s.health.Range {
 		h := value.(*syncs.Health)
-		if !h.Paused && !h.TroubledFrom.IsZero() && !time.Now().Before(h.TroubledFrom) {
+		troubled := !h.TroubledFrom.IsZero() && !time.Now().Before(h.TroubledFrom)
+		if !h.Paused && troubled {
 			n++
 		}
 	}
