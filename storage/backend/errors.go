@@ -171,7 +171,8 @@ func IsBusy(err error) bool {
 		return false
 	}
 	e := AsError(err)
-	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable || e.RetryAfter > 0 || errors.Is(err, ErrBusy)
+	saysBusy := e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable
+	return saysBusy || e.RetryAfter > 0 || errors.Is(err, ErrBusy)
 }
 
 // AsError returns the *errcode.Error in err's chain, or converts err with [StoreError].

@@ -62,7 +62,10 @@ func (g Guard) renewed(ctx context.Context, used *remote.Remote, err error) bool
 		return false
 	}
 	now, err := g.remotes.Current(ctx, used.Name)
-	return err == nil && (now.User != used.User || now.Secret != used.Secret)
+	if err != nil {
+		return false
+	}
+	return now.User != used.User || now.Secret != used.Secret
 }
 
 // call runs an idempotent operation. It retries once if the credentials were rejected and have since been updated.

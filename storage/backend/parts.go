@@ -146,6 +146,11 @@ type CompleteOptions struct {
 	BeforeEnd func() error
 }
 
+// CRCDiffers reports whether a stored object has another CRC than the expected one. It is false if either is unknown.
+func (o CompleteOptions) CRCDiffers(stored Info) bool {
+	return stored.HasCRC64 && !o.NoCRC64 && stored.CRC64 != o.CRC64
+}
+
 // PartSink receives the bytes of one part. It is not safe for concurrent use. If reading from the
 // source fails, the sink keeps the bytes received so far and accepts more.
 type PartSink interface {

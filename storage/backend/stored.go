@@ -146,7 +146,8 @@ func (b *storedBody) Read(p []byte) (int, error) {
 	}
 	n, err := b.ReadCloser.Read(p[:min(int64(len(p)), b.left)])
 	ended := errors.Is(err, io.EOF)
-	if b.changed() || (ended && int64(n) < b.left) {
+	truncated := ended && int64(n) < b.left
+	if b.changed() || truncated {
 		return 0, errChanged()
 	}
 	b.left -= int64(n)
@@ -178,3 +179,6 @@ func (b *storedBody) changed() bool {
 	}
 	return err == nil && (now.Size() != b.size || !now.ModTime().Equal(b.modTime))
 }
+
+// SizesDiffer reports whether both sizes are known and are not equal.
+func SizesDiffer(a, b int64) bool { return min(a, b) >= 0 && a != b }

@@ -54,8 +54,9 @@ func NeedsFsck(path string) bool {
 // isDamagedFAT reports whether the kernel has made a FAT file system read-only because of an error. In that case the
 // file system is flagged read-only while its mount is still read-write, whereas the mount command would change both.
 func isDamagedFAT(m *mountinfo.Info) bool {
-	isFAT := m.FSType == "vfat" || m.FSType == "msdos" || m.FSType == "exfat"
-	return isFAT && strings.HasPrefix(m.VFSOptions, "ro") && strings.HasPrefix(m.Options, "rw")
+	isFAT := slices.Contains([]string{"vfat", "msdos", "exfat"}, m.FSType)
+	remountedReadOnly := strings.HasPrefix(m.VFSOptions, "ro") && strings.HasPrefix(m.Options, "rw")
+	return isFAT && remountedReadOnly
 }
 
 // syncEntries flushes a folder's entries on FAT, and does nothing on other file systems.

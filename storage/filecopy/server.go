@@ -75,7 +75,8 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 		}
 		version := backend.CopySource{URL: from.At.URL(), ETag: from.Version.ETag}
 		err := server.Duplicate(ctx, version, to.At, to.CompleteOptions)
-		if err == nil && len(to.Inherited.Tags) > 0 && !to.HasAll && !to.NoMetadata { // some servers accept tags and drop them
+		sentTags := len(to.Inherited.Tags) > 0 && !to.NoMetadata
+		if err == nil && sentTags && !to.HasAll { // some servers accept tags and drop them
 			_, err = CheckAttributes(ctx, from, to, "")
 		}
 		return err
@@ -112,7 +113,8 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 			return nil, err
 		}
 		read := content.Version{Size: resp.Size, ModTime: resp.ModTime, Precision: time.Second}
-		if resp.Offset != offset || resp.Length < length || from.Version.Compare(&read) == content.Unequal {
+		hasRange := resp.Offset == offset && resp.Length >= length
+		if !hasRange || from.Version.Compare(&read) == content.Unequal {
 			_ = resp.Body.Close() // discard the response
 			return nil, errChanged()
 		}

@@ -128,7 +128,8 @@ func elements(folder File) []string {
 func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target) error {
 	to, err := fileOf(dst).stat(ctx, content.Regular)
 	isMissing := err == nil && to == nil
-	if isMissing || isTemporary(err) || errcode.Has(err, errcode.Login) {
+	cannotTell := isTemporary(err) || errcode.Has(err, errcode.Login)
+	if isMissing || cannotTell {
 		return err
 	}
 	// If the destination cannot be statted, the move will not accept it as an existing copy, and without Replace it

@@ -41,7 +41,7 @@ func Archive(ctx context.Context, src Copied, to filecopy.Target) error {
 
 // withArchiveAdvice replaces the upload-specific hint in a backend's error with one for archiving. err may be nil.
 func withArchiveAdvice(err error) error {
-	if err == nil || isTemporary(err) || errcode.Has(err, errcode.SourceChanged) || errcode.Has(err, errcode.Login) {
+	if !isPermanent(err) || errcode.Has(err, errcode.SourceChanged) || errcode.Has(err, errcode.Login) {
 		return err
 	}
 	e := *backend.AsError(err)
@@ -63,7 +63,7 @@ func archiveAs(ctx context.Context, f File, now *content.Version, to filecopy.Ta
 		err = checkArchived(ctx, f, now, to, there)
 	} else {
 		err = rename(ctx, f, fileOf(to))
-		needsCopy := err != nil && !isTemporary(err) && !errcode.Has(err, errcode.DestExists)
+		needsCopy := isPermanent(err) && !errcode.Has(err, errcode.DestExists)
 		if !needsCopy || now.Kind == content.Link {
 			return err
 		}

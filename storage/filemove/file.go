@@ -157,3 +157,6 @@ func isMissing(err error) bool {
 func isTemporary(err error) bool {
 	return err != nil && (backend.IsTransient(err) || backend.AsError(err).IsOutage())
 }
+
+// isPermanent reports whether a call failed and would fail again if retried.
+func isPermanent(err error) bool { return err != nil && !isTemporary(err) }

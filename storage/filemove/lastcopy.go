@@ -31,7 +31,8 @@ func errCopyLost() *errcode.Error {
 // marker file is written to guard against it.
 func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	whole := src
-	if !existed && src.HasCRC64 && src.Copy.At.Scheme().IsStore() {
+	isNewInStore := !existed && src.Copy.At.Scheme().IsStore()
+	if isNewInStore && src.HasCRC64 {
 		// A newly created file on a disk or in a bucket cannot be a link to the source, so skip the link check to save
 		// a request. checkStays below still verifies that the copy exists. File servers may hide links, so both checks
 		// are needed there.
@@ -80,7 +81,7 @@ func (c *Copied) checkStays(ctx context.Context, source *content.Version) error 
 		}
 	}
 	now, err := c.statCopy(ctx)
-	if err == nil && now.Size >= 0 && source.Size >= 0 && now.Size != source.Size {
+	if err == nil && backend.SizesDiffer(now.Size, source.Size) {
 		return errCopyLost()
 	}
 	return err

@@ -18,7 +18,7 @@ import (
 //
 // DiscardMixed returns nil if the copy may be a complete earlier version or another writer's file.
 func DiscardMixed(ctx context.Context, src Copied) error {
-	if source, _ := src.stat(ctx, content.Regular); source == nil || src.differs(source) || !src.HasCRC64 {
+	if source, _ := src.stat(ctx, content.Regular); !src.isUnchanged(source) || !src.HasCRC64 {
 		return nil
 	}
 	dst, now, _ := src.examineCopy(ctx)

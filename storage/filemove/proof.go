@@ -94,7 +94,7 @@ func (c *Copied) examineCopy(ctx context.Context) (*filecompare.File, *content.V
 	}
 	info, now, err := c.Copy.describe(ctx)
 	switch {
-	case err != nil && !isTemporary(err) && c.mayBeWriteOnly():
+	case isPermanent(err) && c.mayBeWriteOnly():
 		dst := c.Copy.unread(*c.Written)
 		dst.Add(content.TagChecksum(c.Written.ETag), evidence.Tag)
 		return dst, c.Written, nil
@@ -223,13 +223,16 @@ func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error
 // original name and the temporary name used during removal.
 func (c *Copied) remains(ctx context.Context) (bool, error) {
 	now, err := c.stat(ctx, content.Regular)
-	if err != nil || (now != nil && !c.differs(now)) {
+	if err != nil || c.isUnchanged(now) {
 		return err == nil, err
 	}
 	// Ignore the error, because the temporary name may be too long for the server.
 	now, _ = c.sibling(asideName(c.name(), &c.Version)).stat(ctx, content.Regular)
 	return now != nil, nil
 }
+
+// isUnchanged reports whether the source exists and is still the version that was copied.
+func (c *Copied) isUnchanged(now *content.Version) bool { return now != nil && !c.differs(now) }
 
 func errDamaged(code errcode.Code, format string, args ...any) error {
 	e := errcode.Errorf(code, format, args...)
@@ -284,7 +287,8 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	// destination that is older than the source is unlikely to be a copy of it, so do not open the source in that case,
 	// unless a move has checksums to verify. See "mv FILE DST" in TestMailboxKeepsAFileWhoseNameIsTaken_Long in
 	// cmd/godwit/systemtest.
-	src.keepUnopened = (len(sums) == 0 || src.Stays) && from.NewerThan(to)
+	mustVerifySums := len(sums) > 0 && !src.Stays
+	src.keepUnopened = !mustVerifySums && from.NewerThan(to)
 	// On a server that deletes files once they are read, comparing would delete the destination before its recipient
 	// downloads it, and the copy would still report success.
 	dst.keepUnopened = src.Stays

@@ -122,7 +122,7 @@ func errVanished() error {
 // explainRace replaces a permanent error with one that wraps errTaken if the file has disappeared, since that is
 // probably the cause. Other errors, and nil, are returned unchanged.
 func (f File) explainRace(ctx context.Context, err error) error {
-	if err == nil || isTemporary(err) || errors.Is(err, ErrCopyLost) {
+	if !isPermanent(err) || errors.Is(err, ErrCopyLost) {
 		return err
 	}
 	if now, statErr := f.stat(ctx, content.Regular); now != nil || statErr != nil {
@@ -149,7 +149,7 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 		return err
 	}
 	renamed := false
-	if before != nil && !c.differs(before) && !c.OnlyAside {
+	if c.isUnchanged(before) && !c.OnlyAside {
 		err := renamer.Rename(ctx, c.At, aside.At)
 		if isTemporary(err) {
 			return err
@@ -226,7 +226,7 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	if err == nil {
 		err = aside.explainRace(ctx, dispose(ctx, aside, now))
 	}
-	if err == nil || isTemporary(err) || errors.Is(err, errTaken) {
+	if !isPermanent(err) || errors.Is(err, errTaken) {
 		return err
 	}
 	names := maxNames
@@ -286,7 +286,8 @@ func (c *Copied) findCopy(ctx context.Context) error {
 func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	scheme := c.Copy.At.Scheme()
 	onFileServer := scheme.HasHost() && !scheme.HasBuckets()
-	if c.Copy.Backend == nil || !c.HasCRC64 || !onFileServer {
+	hasCopyOnFileServer := c.Copy.Backend != nil && onFileServer
+	if !hasCopyOnFileServer || !c.HasCRC64 {
 		return nil
 	}
 	successor, err := c.stat(ctx, content.Regular)
@@ -313,7 +314,7 @@ func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 func (c *Copied) statCopy(ctx context.Context) (*content.Version, error) {
 	now, err := c.Copy.stat(ctx, c.Version.Kind)
 	switch {
-	case err != nil && !isTemporary(err) && c.mayBeWriteOnly():
+	case isPermanent(err) && c.mayBeWriteOnly():
 		return c.Written, nil
 	case err != nil:
 		return nil, Unreadable(err)
@@ -407,7 +408,8 @@ func (c *Copied) identifies(now *content.Version) bool {
 	}
 	// A file server reports only a size and a modification time that the writer can set, or an ETag derived from them,
 	// so trust only buckets.
-	return scheme.HasBuckets() && now.ETag != "" && c.Version.ETag != ""
+	hasETags := now.ETag != "" && c.Version.ETag != ""
+	return scheme.HasBuckets() && hasETags
 }
 
 // onlyRenamed reports whether the versions before and after a rename belong to the same, unchanged local file.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"slices"
 
 	"godwit/storage/backend"
 	"godwit/transfer/content"
@@ -13,8 +14,10 @@ import (
 // CanRename reports whether a file or folder can be renamed within one location: the backend supports it, and the paths
 // are not known to be on different disks. It does not contact a server.
 func CanRename(from, to File) bool {
-	_, moves := from.Backend.(backend.Mover)
-	return moves && (!from.At.Scheme().IsLocal() || onOneDevice(from.folder(), to.folder()))
+	if _, moves := from.Backend.(backend.Mover); !moves {
+		return false
+	}
+	return !from.At.Scheme().IsLocal() || onOneDevice(from.folder(), to.folder())
 }
 
 // folder returns f if it is a folder, and otherwise its parent.
@@ -78,7 +81,7 @@ func (f File) lstat(ctx context.Context) (backend.Info, error) {
 // IsFolder reports whether f is known to be an existing folder. It returns false for symbolic links and for the root or
 // home folder of a disk or server.
 func IsFolder(ctx context.Context, f File) (bool, error) {
-	if path := f.At.Path(); path == "/" || path == "/~/" || path == "" {
+	if slices.Contains([]string{"", "/", "/~/"}, f.At.Path()) {
 		return false, nil
 	}
 	info, err := f.lstat(ctx)
@@ -123,7 +126,8 @@ func renameOver(ctx context.Context, from, to File) error {
 	}
 	mover, moves := from.Backend.(backend.Mover)
 	isFile := func(v *content.Version) bool { return v != nil && v.Kind == content.Regular }
-	if !moves || !isFile(source) || !isFile(there) {
+	bothAreFiles := isFile(source) && isFile(there)
+	if !moves || !bothAreFiles {
 		return errcode.Errorf(errcode.DestExists, "cannot replace %s: source and destination must both be files", to.redacted())
 	}
 	if from.mayBeOneFile(source, there) {

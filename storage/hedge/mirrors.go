@@ -79,7 +79,9 @@ func (s *Source) choose(isRetry bool) *mirror {
 		highest = max(highest, m.rate(0))
 	}
 	usable := slices.DeleteFunc(slices.Clone(s.mirrors), func(m *mirror) bool {
-		return !m.isFirst && (time.Since(m.failed) < m.avoidFor || (isRetry && m.bytes == 0))
+		isUntried := isRetry && m.bytes == 0
+		isAvoided := time.Since(m.failed) < m.avoidFor || isUntried
+		return !m.isFirst && isAvoided
 	})
 	offer := func(m *mirror) float64 { return m.rate(highest) / float64(m.requests+1) }
 	best := slices.MaxFunc(usable[:min(len(usable), maxSources)], func(a, b *mirror) int { return cmp.Compare(offer(a), offer(b)) })

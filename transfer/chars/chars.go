@@ -11,6 +11,11 @@ import (
 // Bidi_Control). Such characters affect how the surrounding text is displayed and can make one name look like another.
 func Unprintable(r rune) bool { return unicode.IsControl(r) || bidiControl(r) }
 
+// IsAlphanumeric reports whether r is an ASCII letter or digit.
+func IsAlphanumeric(r rune) bool {
+	return ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') || ('0' <= r && r <= '9')
+}
+
 func bidiControl(r rune) bool {
 	switch r {
 	case 0x061C, 0x200E, 0x200F: // marks
@@ -25,8 +30,7 @@ func bidiControl(r rune) bool {
 // Only reports whether s contains only ASCII letters, ASCII digits and the characters in extra.
 func Only(s, extra string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool {
-		return !(('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') || ('0' <= r && r <= '9') ||
-			strings.ContainsRune(extra, r))
+		return !IsAlphanumeric(r) && !strings.ContainsRune(extra, r)
 	})
 }
 

@@ -33,8 +33,9 @@ func (c *Config) choose(w wish) (choice, error) {
 	env := cmp.Or(c.Environment, &Environment{})
 	named := w.Endpoint != ""
 	needsIdentity := w.Secret == "" && !w.Anonymous
+	needsEnvironment := !named || needsIdentity
 	switch {
-	case c.Environment == nil && (!named || needsIdentity):
+	case c.Environment == nil && needsEnvironment:
 		return choice{}, errNoCommand
 	case named:
 	case needsIdentity && c.NoIdentity:
@@ -49,7 +50,8 @@ func (c *Config) choose(w wish) (choice, error) {
 	}
 
 	// Apply the egress rules to client-supplied secrets too, because a secret can name its own token server.
-	chosen := choice{Settings: w.Settings, restricted: !c.Personal && (named || w.Secret != "")}
+	fromClient := named || w.Secret != ""
+	chosen := choice{Settings: w.Settings, restricted: !c.Personal && fromClient}
 	ownServer := w.Endpoint == env.Settings.Endpoint && (c.Personal || w.authorities == "")
 	switch {
 	case !needsIdentity:

@@ -65,7 +65,8 @@ func expiryOf(u *url.URL) (end time.Time, expired bool) {
 // meaningOf classifies an Azure error code. It returns the zero value if the HTTP status is sufficient. Each access
 // error has its own hint, because the generic hint refers to buckets.
 func meaningOf(code string, req *http.Request, header http.Header) meaning {
-	if end, expired := expiryOf(req.URL); expired && (code == "AuthenticationFailed" || code == "AuthorizationFailure") {
+	denied := code == "AuthenticationFailed" || code == "AuthorizationFailure"
+	if end, expired := expiryOf(req.URL); expired && denied {
 		return meaning{storage.ErrDenied, backend.ErrLapsed, "SAS expired on " + end.Format(time.DateTime) + " UTC; create a new SAS"}
 	}
 	if code == "AuthenticationFailed" && objstore.ClockDiffers(header, maxSkew) {

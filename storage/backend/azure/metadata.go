@@ -14,12 +14,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blob"
 
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -93,7 +95,9 @@ func headerValue(text string) *string {
 func encodeKey(key string) string {
 	var out []byte
 	for i, c := range []byte(key) {
-		if c == '_' || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || (i > 0 && '0' <= c && c <= '9') {
+		isLeadingDigit := i == 0 && unicode.IsDigit(rune(c))
+		isAllowed := c == '_' || chars.IsAlphanumeric(rune(c))
+		if isAllowed && !isLeadingDigit {
 			out = append(out, c)
 		} else {
 			out = fmt.Appendf(out, "_x%02x_", c)

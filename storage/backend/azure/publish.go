@@ -212,7 +212,7 @@ func (o object) confirm(ctx context.Context, opts backend.CompleteOptions, md5Su
 	case err != nil:
 		return backend.Info{}, err
 	case info.Token != opts.Token, info.Size != opts.Size:
-	case info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64:
+	case opts.CRCDiffers(info):
 	case md5Sum != nil && info.Checksum != md5Checksum(md5Sum):
 	default:
 		return info, nil

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 
 	"godwit/internal/lazyregexp"
@@ -47,8 +48,9 @@ func complete(s account.Settings) (account.Settings, error) {
 	}
 	s.Endpoint = cmp.Or(s.Endpoint, given.endpoint)
 	s.User = cmp.Or(s.User, given.user, accountAt(s.Endpoint))
+	needsUser := s.Endpoint == "" || given.key != ""
 	switch {
-	case s.User == "" && (s.Endpoint == "" || given.key != ""):
+	case s.User == "" && needsUser:
 		return s, errors.New("storage account name is required; pass it with --user, or use a connection string")
 	case strings.Trim(s.User, lettersAndDigits) != "":
 		return s, errors.New("storage account name must contain only lowercase letters and digits")
@@ -105,7 +107,7 @@ func parseSecret(text string) (s secret, err error) {
 		return s, nil
 	case strings.HasPrefix(text, "{"):
 		p := &s.principal
-		if json.Unmarshal([]byte(text), p) != nil || p.AppID == "" || p.Password == "" || p.Tenant == "" {
+		if json.Unmarshal([]byte(text), p) != nil || slices.Contains([]string{p.AppID, p.Password, p.Tenant}, "") {
 			return s, errSecret
 		}
 		return s, nil
@@ -123,7 +125,9 @@ func parseSecret(text string) (s secret, err error) {
 	s.signature = strings.TrimPrefix(s.signature, "?")
 	query, queryErr := url.ParseQuery(s.signature)
 	_, keyErr := base64.StdEncoding.DecodeString(s.key)
-	if queryErr != nil || keyErr != nil || (s.key == "" && query.Get("sig") == "") {
+	malformed := queryErr != nil || keyErr != nil
+	hasCredential := s.key != "" || query.Get("sig") != ""
+	if malformed || !hasCredential {
 		return s, errSecret
 	}
 	s.signature = query.Encode()

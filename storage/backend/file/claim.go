@@ -96,7 +96,8 @@ func (n *claimNote) isAbandoned(locked bool, silence time.Duration) bool {
 	if n.Owner == "" {
 		return silence > noteSilence
 	}
-	return n.Beat == 0 || (locked && n.Kernel == kernelID()) || silence > claimSilence
+	ownerExited := locked && n.Kernel == kernelID()
+	return n.Beat == 0 || ownerExited || silence > claimSilence
 }
 
 // openClaim opens this user's claim file. It returns nil if there is none, or if another user could have written it.
@@ -138,7 +139,8 @@ func (p *objectFolder) dropClaim(id string, published bool) {
 	defer f.Close()
 	locked, noLocks := disk.TryLock(f)
 	note := readNote(f)
-	unused := published || locked || (noLocks != nil && note.Beat == 0)
+	hasNoOwner := noLocks != nil && note.Beat == 0
+	unused := published || locked || hasNoOwner
 	if unused && partialName(p.base, note.Token) == id {
 		_ = p.remove(claimName(p.base)) // otherwise the next download does
 	}
@@ -223,7 +225,10 @@ func (c *heldClaim) Partial() (string, content.Claim) { return c.note.Token, c.n
 func (c *heldClaim) Adopt(token string) (backend.Upload, bool) {
 	from, isOwn := c.partial()
 	to := partialName(c.p.base, token)
-	if !isOwn || (from != to && c.p.removeUpload(to) != nil) {
+	if !isOwn {
+		return backend.Upload{}, false
+	}
+	if from != to && c.p.removeUpload(to) != nil {
 		return backend.Upload{}, false
 	}
 	if c.p.Rename(from, to) != nil { // of several contenders, only one succeeds

@@ -120,7 +120,8 @@ func (s *folders) release(f *folder) {
 	s.mu.Lock()
 	f.users--
 	kept := (s.keep > 0 || f == s.lastPut) && s.open[f.key] == f
-	if f.users > 0 || (len(f.uploads) == 0 && !kept) {
+	unneeded := len(f.uploads) == 0 && !kept
+	if f.users > 0 || unneeded {
 		s.closeLocked(f)
 		return
 	}

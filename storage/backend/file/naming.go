@@ -66,7 +66,8 @@ func checkUpload(op string, up backend.Upload) error {
 	if err := checkName(op, up.Name); err != nil {
 		return err
 	}
-	if filepath.Base(up.ID) != up.ID || !strings.HasPrefix(up.ID, ".") || !strings.HasSuffix(up.ID, partSuffix) {
+	isPartialName := strings.HasPrefix(up.ID, ".") && strings.HasSuffix(up.ID, partSuffix)
+	if filepath.Base(up.ID) != up.ID || !isPartialName {
 		return disk.Invalid(op, up.Name, "invalid upload handle")
 	}
 	return nil
@@ -100,7 +101,9 @@ func refusesName(err error) bool {
 		return false
 	}
 	if call, ok := errors.AsType[*fs.PathError](err); ok {
-		return strings.HasPrefix(call.Op, "open") || strings.HasPrefix(call.Op, "mkdir") || call.Op == "statat" || call.Op == "lstat"
+		opensOrCreates := strings.HasPrefix(call.Op, "open") || strings.HasPrefix(call.Op, "mkdir")
+		looksUp := call.Op == "statat" || call.Op == "lstat"
+		return opensOrCreates || looksUp
 	}
 	if call, ok := errors.AsType[*os.SyscallError](err); ok {
 		return call.Syscall == "renameat"

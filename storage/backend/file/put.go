@@ -147,7 +147,8 @@ func (f *wholeFile) rename() {
 
 // isSameFile is like [os.SameFile], but allows for file systems on which a rename changes the inode number.
 func isSameFile(before, after fs.FileInfo) bool {
-	return os.SameFile(before, after) || (before.Size() == after.Size() && before.ModTime().Equal(after.ModTime()))
+	looksSame := before.Size() == after.Size() && before.ModTime().Equal(after.ModTime())
+	return os.SameFile(before, after) || looksSame
 }
 
 // removeOwnPartial removes the partial file, unless a node that took over the transfer has replaced it. If the file is

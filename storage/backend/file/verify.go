@@ -71,7 +71,8 @@ func (o *Backend) correctJournal(p *objectFolder, f *os.File, id string, journal
 		if !ok {
 			there = backend.Part{Number: number, Offset: part.Offset}
 		}
-		if there == part || (!ok && part.Size == 0) {
+		staysAbsent := !ok && part.Size == 0
+		if there == part || staysAbsent {
 			continue
 		}
 		if err := o.addEntry(p, f, id, there); err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -95,7 +96,7 @@ var syncfsReportsErrors = sync.OnceValue(func() bool {
 func releaseReportsErrors(release string) bool {
 	var major, minor int
 	_, err := fmt.Sscanf(release, "%d.%d", &major, &minor)
-	return err == nil && (major > 5 || (major == 5 && minor >= 17))
+	return err == nil && slices.Compare([]int{major, minor}, []int{5, 17}) >= 0
 }
 
 // writeback holds the system-wide number of bytes waiting to be written to disk and already written.

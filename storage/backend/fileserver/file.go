@@ -45,14 +45,16 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
 		return nil, e
 	}
-	if backend.LacksVersion(req.Validator, r.Validator) || (req.Size >= 0 && f.Size < 0) {
+	lacksSize := req.Size >= 0 && f.Size < 0
+	if backend.LacksVersion(req.Validator, r.Validator) || lacksSize {
 		return nil, errcode.Errorf(errcode.Range, "server no longer reports the file's size and modification time")
 	}
-	sizeDiffers := req.Size >= 0 && req.Size != f.Size
-	if f.Size >= 0 && (sizeDiffers || req.Offset > f.Size) {
+	startsPastEnd := f.Size >= 0 && req.Offset > f.Size
+	if backend.SizesDiffer(req.Size, f.Size) || startsPastEnd {
 		return nil, backend.Changed("size differs")
 	}
-	if f.Size < 0 || (req.Whole && !req.DescribesOnly()) {
+	readsWhole := req.Whole && !req.DescribesOnly()
+	if f.Size < 0 || readsWhole {
 		r.Size = content.UnknownSize
 		r.Offset = 0
 		r.Length = content.UnknownSize

@@ -80,7 +80,8 @@ func (a *attempt) checkNotTaken(refusal error) error {
 	if err != nil {
 		return err
 	}
-	if now.Missing || (now.unknown() && errors.Is(refusal, fs.ErrNotExist)) {
+	seemsMissing := now.unknown() && errors.Is(refusal, fs.ErrNotExist)
+	if now.Missing || seemsMissing {
 		return errTaken(a.conn.Traits())
 	}
 	return nil

@@ -25,7 +25,8 @@ func (a *attempt) findPartial() (upload.Found, error) {
 	case ResumeNever:
 	}
 	// Don't rely on the size alone, because some servers preallocate the whole file when a write starts.
-	if a.wasClosed() && (there.Size == a.upload.Size || there.Size == content.UnknownSize) {
+	mayBeComplete := there.Size == a.upload.Size || there.Size == content.UnknownSize
+	if a.wasClosed() && mayBeComplete {
 		return upload.Found{Offset: a.upload.Size}, nil
 	}
 	_, err = a.checkDestination() // fail before resending the whole file
@@ -142,9 +143,11 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	case !there.Missing && end != content.UnknownSize:
 		read, err = a.readBack(a.destination, 0, end)
 	}
+	isShort := 0 <= there.Size && there.Size < u.Size
+	isTaken := there.Exists || read.result == differs
 	// remains is true if the file is definitely still on the server, meaning that no consumer has picked it up. We
 	// can't be sure of that for a file that has the full size but is unreadable.
-	remains := read.result == differs || (0 <= there.Size && there.Size < u.Size)
+	remains := read.result == differs || isShort
 	switch {
 	case err != nil:
 		return upload.Found{}, err
@@ -152,7 +155,7 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 		return upload.Found{Answer: answer(u)}, nil
 	case read.isPrefix():
 		return upload.Found{Offset: read.equal}, nil
-	case !u.Replace && (there.Exists || read.result == differs):
+	case isTaken && !u.Replace:
 		return upload.Found{}, errIncomplete("upload was interrupted, and the partial file on the server cannot be verified")
 	case !remains && !u.Outgoing.RepeatUnsafe:
 		return upload.Found{}, errInterrupted()

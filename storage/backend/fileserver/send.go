@@ -116,8 +116,10 @@ func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progre
 		source = opened
 	}
 	there, err := a.checkDestination()
-	own := compared || (u.Session.Exposed && there.Size == 0)
-	if err != nil && (!own || !errcode.Has(err, errcode.DestExists)) {
+	leftEmpty := u.Session.Exposed && there.Size == 0
+	own := compared || leftEmpty
+	mayOverwrite := own && errcode.Has(err, errcode.DestExists)
+	if err != nil && !mayOverwrite {
 		return Written{}, err
 	}
 	if compared && there.Missing {
@@ -175,8 +177,9 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 	// back.
 	var suspect bool
 	var trusted int64
+	mustReadUnsized := from > 0 || traits.ReadUnsized
 	switch {
-	case described.Size == content.UnknownSize && (from > 0 || traits.ReadUnsized):
+	case described.Size == content.UnknownSize && mustReadUnsized:
 		suspect = true
 	case closed.Size == 0 && u.Size > 0:
 		suspect = true

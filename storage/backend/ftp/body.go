@@ -55,7 +55,8 @@ func (b *body) describe() (info fileserver.File, refusal, err error) {
 		b.conn.quirks.takesPaths.Store(true)
 		return info, refusal, nil
 	}
-	if !isPermanent(refusal) || (saysMissing(refusal) && b.conn.quirks.takesPaths.Load()) {
+	surelyMissing := saysMissing(refusal) && b.conn.quirks.takesPaths.Load()
+	if !isPermanent(refusal) || surelyMissing {
 		return info, refusal, nil
 	}
 	if folder != "/" {

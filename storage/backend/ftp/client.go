@@ -127,7 +127,8 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	}
 	if err != nil {
 		e := network.Describe(soon, refused(err), u.Host)
-		if e.Code == errcode.Login && req.Home != "" && place.OriginOf(req.Home) != place.OriginOf(req.URL) {
+		isMirror := req.Home != "" && place.OriginOf(req.Home) != place.OriginOf(req.URL)
+		if e.Code == errcode.Login && isMirror {
 			e.Message += "; mirror " + u.Host + " does not receive the main URL's credentials, so add or correct its entry in ~/.netrc"
 		}
 		return nil, nil, e

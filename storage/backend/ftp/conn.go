@@ -110,7 +110,8 @@ func (c *conn) send(command, argument string) error {
 // receive reads a reply. A negative reply is an error.
 func (c *conn) receive() (*reply, error) {
 	r, err := readReply(c.in)
-	c.answered = c.answered || (err == nil && r.code != codeClosing)
+	isAnswer := err == nil && r.code != codeClosing
+	c.answered = c.answered || isAnswer
 	switch {
 	case err != nil:
 		c.lost = true

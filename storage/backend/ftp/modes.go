@@ -87,7 +87,8 @@ func (c *Client) withPath(ctx context.Context, at backend.Location, use func(on 
 // mode returns the permissions of a file, or 0 if it is missing or the server does not report them.
 func (c *conn) mode(name string) (fs.FileMode, error) {
 	mode, err := c.modeFact(name)
-	if mode != 0 || (err != nil && !isUnknownCommand(err)) {
+	failed := err != nil && !isUnknownCommand(err)
+	if mode != 0 || failed {
 		return mode, ignoreRefusal(err)
 	}
 	if strings.HasPrefix(name, "-") {

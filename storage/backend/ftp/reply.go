@@ -109,10 +109,12 @@ func readReply(in *bufio.Reader) (*reply, error) {
 		}
 		code, last, text := cutCode(strings.TrimRight(string(line), "\r\n"))
 		line = line[:0]
+		precedesReply := r.code == 0 && code == 0
+		otherProtocol := strings.HasPrefix(text, "SSH-") || strings.HasPrefix(text, "HTTP/")
 		switch {
-		case r.code == 0 && code == 0 && (strings.HasPrefix(text, "SSH-") || strings.HasPrefix(text, "HTTP/")):
+		case precedesReply && otherProtocol:
 			return nil, errcode.Errorf(errcode.Status, "not an FTP server; check the port, which responded with %.40q", text)
-		case r.code == 0 && code == 0:
+		case precedesReply:
 			continue
 		case r.code == 0:
 			r.code = code

@@ -190,7 +190,8 @@ func (c *uploadConn) findUnsized(name string, refusal error) (fileserver.Entry, 
 		there.Exists = true
 		return there, nil
 	}
-	there.Missing = err == nil || refusesFile(codeOf(err)) || refusesFile(codeOf(refusal))
+	refusedFile := refusesFile(codeOf(err)) || refusesFile(codeOf(refusal))
+	there.Missing = err == nil || refusedFile
 	return there, nil
 }
 

@@ -178,7 +178,8 @@ func (c *client) sendOnce(ctx context.Context, r *request) (_ *http.Response, er
 	if err != nil {
 		return nil, r.interrupted(err)
 	}
-	if resp.StatusCode/100 == 2 || (resp.StatusCode == http.StatusPermanentRedirect && r.method == http.MethodPut) {
+	wantsMore := resp.StatusCode == http.StatusPermanentRedirect && r.method == http.MethodPut
+	if resp.StatusCode/100 == 2 || wantsMore {
 		return resp, nil
 	}
 	defer resp.Body.Close()

@@ -18,7 +18,14 @@ type write struct {
 
 // hasContent reports whether o has the expected size and, if one is known, the expected checksum.
 func (w *write) hasContent(o *object) bool {
-	return o.Size == w.opts.Size && (w.crc == "" || o.CRC32C == "" || o.CRC32C == w.crc)
+	hasBothCRCs := w.crc != "" && o.CRC32C != ""
+	crcDiffers := hasBothCRCs && o.CRC32C != w.crc
+	return o.Size == w.opts.Size && !crcDiffers
+}
+
+// hasToken reports whether o carries the token of this write.
+func (w *write) hasToken(o *object) bool {
+	return w.opts.Token != "" && o.Metadata[tokenKey] == w.opts.Token
 }
 
 // result returns the Info for o, which must be the object that w created.
@@ -59,7 +66,7 @@ func (c *client) confirm(ctx context.Context, w write, failure error) (backend.I
 	switch {
 	case errors.Is(err, storage.ErrUnavailable):
 		return backend.Info{}, withKind(err, storage.ErrUnknown)
-	case err == nil && w.opts.Token != "" && o.Metadata[tokenKey] == w.opts.Token && w.hasContent(o):
+	case err == nil && w.hasToken(o) && w.hasContent(o):
 		return w.result(o), nil
 	}
 	return backend.Info{}, failure

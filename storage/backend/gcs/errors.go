@@ -134,7 +134,8 @@ func (r *request) interrupted(cause error) error {
 		return r.fail(kind, unsent)
 	}
 	dial, _ := errors.AsType[*net.OpError](cause)
-	if r.method == http.MethodGet || (dial != nil && dial.Op == "dial") {
+	neverSent := dial != nil && dial.Op == "dial"
+	if r.method == http.MethodGet || neverSent {
 		return r.fail(storage.ErrUnavailable, cause)
 	}
 	return r.fail(storage.ErrUnknown, cause)

@@ -220,7 +220,8 @@ func (b *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	b.uploads.forget(up.ID)
 	_, err = c.call(ctx, sessionRequest("abort", http.MethodDelete, up), requestTimeout, nil)
 	kind := storage.KindOf(err)
-	if isGone(err) || (kind != storage.ErrUnavailable && kind != storage.ErrUnknown) {
+	mayRetry := kind == storage.ErrUnavailable || kind == storage.ErrUnknown
+	if isGone(err) || !mayRetry {
 		return nil // a failed session keeps returning its error, and will expire anyway
 	}
 	return err

@@ -86,7 +86,9 @@ func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to b
 		}
 		part.CRC64 = crc64nvme.Checksum(data)
 		crc = backend.CombineCRC64(crc, part.CRC64, part.Size)
-		if part.Offset+part.Size == opts.Size && original.File.HasCRC64 && crc != original.File.CRC64 {
+		isLast := part.Offset+part.Size == opts.Size
+		crcDiffers := original.File.HasCRC64 && crc != original.File.CRC64
+		if isLast && crcDiffers {
 			return part, errcode.Errorf(errcode.Mismatch, "content does not match the object's stored checksum")
 		}
 		part.ETag, err = d.StorePart(ctx, up, part, data)

@@ -13,7 +13,8 @@ import (
 // RoundTrip is like [network.RoundTrip], but repeats a GET or HEAD request whose response is late. The caller must
 // cancel the request's context when it is done with the response.
 func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request) (*http.Response, error) {
-	if !pass.MayRepeat() || (r.Method != http.MethodGet && r.Method != http.MethodHead) {
+	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
+	if !pass.MayRepeat() || !isRead {
 		return network.RoundTrip(pass, transport, r)
 	}
 	ctx, abort := context.WithCancelCause(r.Context())

@@ -72,7 +72,8 @@ func (s *Stream) Position(info backend.Info, contentRange string, offset, length
 		if err != nil {
 			return 0, err
 		}
-		if size = now.Size; size < 0 || now.ETag != info.ETag || !now.ModTime.Equal(info.ModTime) {
+		sameVersion := now.ETag == info.ETag && now.ModTime.Equal(info.ModTime)
+		if size = now.Size; size < 0 || !sameVersion {
 			return 0, unusable(errors.New("server did not report the object size"))
 		}
 	}

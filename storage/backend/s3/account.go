@@ -35,7 +35,8 @@ type Account struct {
 func (s *Backend) As(a Account) (*Backend, error) {
 	cfg := s.cfg
 	ownIdentity := a.Find != nil || a.Unsigned
-	if cfg.unusable != nil && (a.Endpoint == "" || !ownIdentity) {
+	selfContained := a.Endpoint != "" && ownIdentity
+	if cfg.unusable != nil && !selfContained {
 		return s, nil
 	}
 	cfg.unusable = nil

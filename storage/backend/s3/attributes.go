@@ -55,7 +55,8 @@ func (s *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 func (s *Backend) sendInherited(user http.Header, a content.Attributes, send func(http.Header) error) error {
 	header := s.withInherited(user, a)
 	err := send(header)
-	if len(a.Tags) > 0 && a.TagsOptional && refusesHeader(err) {
+	mayDropTags := len(a.Tags) > 0 && a.TagsOptional
+	if mayDropTags && refusesHeader(err) {
 		a.Tags = nil
 		header = s.withInherited(user, a)
 		if err = send(header); err == nil {
@@ -67,8 +68,13 @@ func (s *Backend) sendInherited(user http.Header, a content.Attributes, send fun
 
 // refusesHeader reports whether err may indicate that the server does not support one of the request headers.
 func refusesHeader(err error) bool {
+	return errors.Is(err, storage.ErrUnsupported) || hasCode(err, "InvalidArgument")
+}
+
+// hasCode reports whether err is a response with the given error code.
+func hasCode(err error, code string) bool {
 	answer, ok := errors.AsType[*ResponseError](err)
-	return errors.Is(err, storage.ErrUnsupported) || (ok && answer.Code == "InvalidArgument")
+	return ok && answer.Code == code
 }
 
 // withInherited returns the user's headers plus headers for the inherited attributes. The user's headers take

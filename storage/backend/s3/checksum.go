@@ -82,7 +82,8 @@ func checkEcho(op, name, echoed string, want uint64, echoesCRC *atomic.Bool) err
 
 // verifiesChecksums reports whether the server is known to check the CRC that is sent with all content.
 func (s *Backend) verifiesChecksums() bool {
-	return (s.putEchoesCRC.Load() || s.partEchoesCRC.Load()) && !s.noChecksums.Load()
+	echoesCRC := s.putEchoesCRC.Load() || s.partEchoesCRC.Load()
+	return echoesCRC && !s.noChecksums.Load()
 }
 
 // storedChecksums returns the whole-object checksums in a HEAD or GET response, keyed by algorithm.
@@ -93,7 +94,8 @@ func (s *Backend) verifiesChecksums() bool {
 func storedChecksums(header http.Header) map[string][]byte {
 	kind := header.Get(headerType)
 	whole := strings.EqualFold(kind, typeFullObject)
-	if (kind != "" && !whole) || isPartial(header) {
+	composite := kind != "" && !whole
+	if composite || isPartial(header) {
 		return nil
 	}
 	multipart := strings.Contains(header.Get("Etag"), "-")

@@ -95,8 +95,7 @@ var errOnFolder = fmt.Errorf("%w: server keeps failing, and a folder with this n
 // mayBeOnFolder reports whether Complete may have failed with err because its key is a folder. versitygw responds with
 // InternalError in that case, which would otherwise be retried forever.
 func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err error) bool {
-	answer, ok := errors.AsType[*ResponseError](err)
-	if !ok || answer.Code != "InternalError" || aws.IsAWS(s.cfg.Endpoint) {
+	if !hasCode(err, "InternalError") || aws.IsAWS(s.cfg.Endpoint) {
 		return false
 	}
 	// An empty folder appears only in its parent's listing.
@@ -183,20 +182,20 @@ func (s *Backend) confirm(ctx context.Context, name string, opts backend.Complet
 // versitygw, respond with any existing object of that name if the upload is gone.
 func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info, statErr error) (storage.Kind, error) {
 	absent := errors.Is(statErr, storage.ErrNotFound)
+	surelyFailed := err != nil && absent
 	switch {
 	case errors.Is(statErr, backend.ErrNotPermitted):
 		// We cannot check the object without permission to read it, so report the outcome that the server gave for the
 		// request.
 		return storage.KindOf(err), err
 	case statErr == nil && isOwn(info, opts, err == nil):
-		crcDiffers := info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64
-		if info.Size != opts.Size || crcDiffers {
+		if info.Size != opts.Size || opts.CRCDiffers(info) {
 			return storage.ErrCorrupt, errors.New("stored object does not match the uploaded data")
 		}
 		return "", nil
 	case statErr == nil && err == nil:
 		return backend.ErrNoUpload, errors.New("a different object exists with this name")
-	case statErr != nil && (err == nil || !absent):
+	case statErr != nil && !surelyFailed:
 		return storage.ErrUnknown, statErr
 	case absent && errors.Is(err, storage.ErrExists):
 		// The request failed because an object existed, but that object is gone now. Report a conflict, which can be

@@ -94,7 +94,8 @@ var lookups = map[Addressing]minio.BucketLookupType{
 // lookup returns the addressing style for a bucket. Names with underscores or uppercase letters need path style: host
 // names cannot contain underscores, and lowercasing the name would address a different bucket.
 func (c Config) lookup(_ url.URL, bucket string) minio.BucketLookupType {
-	if bucket == "" || strings.Contains(bucket, "_") || bucket != strings.ToLower(bucket) {
+	fitsHostName := !strings.Contains(bucket, "_") && bucket == strings.ToLower(bucket)
+	if bucket == "" || !fitsHostName {
 		return minio.BucketLookupPath
 	}
 	return lookups[c.Addressing]

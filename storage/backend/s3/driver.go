@@ -90,7 +90,8 @@ func (d *driver) site(site string) *Backend {
 func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
 	key := accountKey{account: at.Account}
 	// When running as a shared service, ignore the request's proxy for remotes, which must use only their own settings.
-	if n := at.Network; n.Proxy != "" && (d.cfg.Personal || at.Account.Remote == "") {
+	mayUseProxy := d.cfg.Personal || at.Account.Remote == ""
+	if n := at.Network; n.Proxy != "" && mayUseProxy {
 		key.proxy = place.Network{Proxy: n.Proxy, NoProxy: n.NoProxy, ProxyInsecure: n.ProxyInsecure}
 	}
 	if key == (accountKey{}) && !d.cfg.NoIdentity {
@@ -142,7 +143,8 @@ func (d *driver) open(key accountKey, opened *openAccount) (*Backend, error) {
 				return d.cfg.Dial(ctx, key.proxy, address)
 			}
 		}
-		a.Unsigned = a.Unsigned || (a.Endpoint != "" && !key.hasKeys)
+		lacksKeys := a.Endpoint != "" && !key.hasKeys
+		a.Unsigned = a.Unsigned || lacksKeys
 	}
 	if d.cfg.NoIdentity && !a.Unsigned && !key.hasKeys {
 		return nil, place.NoIdentity("")

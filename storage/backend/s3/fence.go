@@ -78,7 +78,8 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 	refused := errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrInvalid) || errors.Is(err, backend.ErrNotPermitted)
 	// Some servers fail the precondition even if the ETag matches.
 	failed := errors.Is(err, storage.ErrMismatch) || errors.Is(err, storage.ErrNotFound)
-	if (!refused && !failed) || isLocked(err) {
+	concernsCondition := refused || failed
+	if !concernsCondition || isLocked(err) {
 		return etag, err
 	}
 	otherVersion := &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}

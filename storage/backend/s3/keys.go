@@ -237,7 +237,9 @@ func parseKeyPage(body string) (keyPage, error) {
 		}
 		CommonPrefixes []struct{ Prefix string }
 	}
-	if err := xml.NewDecoder(strings.NewReader(body)).Decode(&doc); err != nil || (doc.IsTruncated == nil && doc.XMLName.Local != "ListBucketResult") {
+	err := xml.NewDecoder(strings.NewReader(body)).Decode(&doc)
+	isListing := doc.IsTruncated != nil || doc.XMLName.Local == "ListBucketResult"
+	if err != nil || !isListing {
 		return keyPage{}, errors.New("response is not a valid object listing")
 	}
 	page := keyPage{

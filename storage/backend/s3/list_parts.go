@@ -117,7 +117,8 @@ func equalSize(parts []backend.Part) int64 {
 	}
 	size := parts[0].Size
 	for i, p := range parts {
-		if p.Size > size || (p.Size < size && i < len(parts)-1) {
+		isShort := p.Size < size && i < len(parts)-1 // the last part may be smaller
+		if p.Size > size || isShort {
 			return unequal
 		}
 	}

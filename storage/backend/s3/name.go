@@ -7,6 +7,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend/objstore"
+	"godwit/transfer/chars"
 )
 
 // MaxKey is the maximum length in bytes of an S3 object key.
@@ -24,10 +25,10 @@ func ValidateBucket(bucket string) error {
 	}
 	for i := range len(bucket) {
 		c := bucket[i]
-		if ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') {
+		if chars.IsAlphanumeric(rune(c)) {
 			continue
 		}
-		if c != '-' && c != '.' && c != '_' {
+		if !strings.ContainsRune("-._", rune(c)) {
 			return objstore.Invalid("validate", "bucket", "must contain only letters, digits, dots, hyphens and underscores")
 		}
 		if i == 0 || i == len(bucket)-1 {

@@ -76,7 +76,8 @@ func (s *Backend) ListPending(ctx context.Context, place string, visit func(back
 				return err
 			}
 		}
-		if !page.IsTruncated || (page.NextKeyMarker == keyMarker && page.NextUploadIDMarker == idMarker) {
+		isStuck := page.NextKeyMarker == keyMarker && page.NextUploadIDMarker == idMarker
+		if !page.IsTruncated || isStuck {
 			return nil
 		}
 		keyMarker = page.NextKeyMarker

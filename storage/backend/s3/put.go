@@ -40,7 +40,8 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 		return backend.Info{}, &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt}
 	}
 	listed := opts.TrustServer && !opts.Replace
-	opts.OnlyCondition = opts.OnlyCondition || (listed && s.obeysPut.Load())
+	trustsCondition := listed && s.obeysPut.Load()
+	opts.OnlyCondition = opts.OnlyCondition || trustsCondition
 	var info backend.Info
 	err = s.sendInherited(opts.Header, opts.Inherited, func(header http.Header) (err error) {
 		opts.Header = header

@@ -72,7 +72,8 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 	})
 	if err == nil || errors.Is(err, storage.ErrUnknown) {
 		isOurs := func(current backend.Info) bool {
-			return current.ETag == etag || (current.Token == info.Token && current.Metadata.ModTime.Unix() == modified.Unix())
+			hasOurStamp := current.Token == info.Token && current.Metadata.ModTime.Unix() == modified.Unix()
+			return current.ETag == etag || hasOurStamp
 		}
 		// Restore the tags even if ctx is canceled, because this call may hold the only copy of them.
 		if err := s.restoreTags(context.WithoutCancel(ctx), name, tags, isOurs); err != nil {
@@ -108,7 +109,8 @@ func (s *Backend) head(ctx context.Context, name string) (info backend.Info, hea
 // isArchived reports whether an object must be restored before it can be read.
 func isArchived(header http.Header) bool {
 	class := header.Get(headerStorageClass)
-	return class == "GLACIER" || class == "DEEP_ARCHIVE" || header.Get("X-Amz-Archive-Status") != ""
+	isArchiveClass := class == "GLACIER" || class == "DEEP_ARCHIVE"
+	return isArchiveClass || header.Get("X-Amz-Archive-Status") != ""
 }
 
 // addHeaders copies the headers whose names begin with one of the prefixes.

@@ -130,7 +130,8 @@ func (b *body) Close() error {
 	r.recycle(r.pooled)
 	r.pooled = nil
 	r.rest = nil
-	healthy := r.ctx.Err() == nil && (b.err == nil || isEnd(b.err))
+	readsSucceeded := b.err == nil || isEnd(b.err)
+	healthy := r.ctx.Err() == nil && readsSucceeded
 	if r.sharesSessions() && !r.alone && b.isAborted() {
 		r.limitUsers(1) // the body's watchdog doesn't allow for waiting behind other files
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"slices"
 	"time"
 
 	"golang.org/x/crypto/cryptobyte"
@@ -89,7 +90,7 @@ func statusOf(c *call, want byte) error {
 func (r caller) fallBack(c *call, err error) error {
 	users := max(c.users, int(r.users.Load()))
 	opens := c.kind == packetOpen || c.kind == packetOpendir
-	transfers := c.kind == packetRead || c.kind == packetWrite || c.kind == packetReaddir
+	transfers := slices.Contains([]byte{packetRead, packetWrite, packetReaddir}, c.kind)
 	// STAT needs no handle, so a "not found" error can't be caused by sharing the session. Retrying it in an exclusive
 	// session would stall other operations each time an upload creates a folder.
 	absent := r.recognized && c.kind == packetStat && errors.Is(err, fs.ErrNotExist)

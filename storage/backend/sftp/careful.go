@@ -21,7 +21,8 @@ import (
 // the file only if there is no other way to confirm its version.
 func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode.Error, err error) {
 	h.described, err = r.describePath(h.path)
-	h.needsFstat = err == nil && h.described == fileserver.UnknownFile && (!req.DescribesOnly() || req.Size >= 0)
+	needsDescription := !req.DescribesOnly() || req.Size >= 0
+	h.needsFstat = err == nil && h.described == fileserver.UnknownFile && needsDescription
 	isFirst := req.Size < 0 && req.Validator.Empty() && !req.DescribesOnly()
 	if errors.Is(err, fs.ErrNotExist) && isFirst { // some servers send files that they won't stat
 		h.described = fileserver.UnknownFile
@@ -34,7 +35,8 @@ func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode
 		req.Size = content.UnknownSize
 		req.Validator = content.Validator{}
 	}
-	if _, e := h.described.Announce(req); e != nil || (req.DescribesOnly() && !h.needsFstat) {
+	isAnswered := req.DescribesOnly() && !h.needsFstat
+	if _, e := h.described.Announce(req); e != nil || isAnswered {
 		return e, nil
 	}
 	return nil, h.open(r)

@@ -232,7 +232,8 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 		h.lease.release(false)
 		return nil, declined
 	}
-	if !small || !h.lease.ordered || req.Offset > 0 || req.Length != content.UnknownSize {
+	readsAll := req.Offset <= 0 && req.Length == content.UnknownSize
+	if !small || !h.lease.ordered || !readsAll {
 		size = content.UnknownSize
 	}
 	return h.newBody(ctx, size)
@@ -251,7 +252,8 @@ func (c *Client) smallSize(ctx context.Context, req backend.Request, file downlo
 		found, err = r.stat(packetStat, file.path)
 		return err
 	})
-	return found.size, err == nil && found.size > 0 && found.size <= backend.SmallFile // opening the file reports any error
+	isSmall := 0 < found.size && found.size <= backend.SmallFile
+	return found.size, err == nil && isSmall // opening the file reports any error
 }
 
 // stalled returns the error for a server that stops making progress on a transfer.

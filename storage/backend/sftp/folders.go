@@ -35,7 +35,8 @@ func (c *Client) createWith(ctx context.Context, at backend.Location, create fun
 // mayLackFolder reports whether err may be due to a missing parent folder. The protocol does not specify a status for
 // that.
 func (s *session) mayLackFolder(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || (isRefusal(err) && !s.openSSH)
+	isVague := isRefusal(err) && !s.openSSH
+	return errors.Is(err, fs.ErrNotExist) || isVague
 }
 
 // makeFolder creates a folder and its parents, even on servers that reject STAT.

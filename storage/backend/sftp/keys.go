@@ -89,7 +89,8 @@ func (r *keyring) read(files, optional []string) (keys []namedKey) {
 		for _, key := range found {
 			keys = append(keys, namedKey{key, name})
 		}
-		if len(found) == 0 && (err == nil || !slices.Contains(optional, name)) {
+		mayBeAbsent := err != nil && slices.Contains(optional, name)
+		if len(found) == 0 && !mayBeAbsent {
 			r.note(name + " is missing or contains no key")
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"net/url"
 	"path"
+	"slices"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
@@ -117,7 +118,7 @@ func (r caller) explainFolder(dir string, refusal error) error {
 	if r.ordered || !isFailure(refusal) {
 		return refusal
 	}
-	if name := path.Base(dir); name == "/" || name == "." || name == ".." { // these never appear in listings
+	if slices.Contains([]string{"/", ".", ".."}, path.Base(dir)) { // these never appear in listings
 		return refusal
 	}
 	if _, err := r.lookup(fileserver.Clean(dir), nil); optional(err) != nil || errors.Is(err, fs.ErrNotExist) {

@@ -171,8 +171,9 @@ func (l *login) explain(err error) error {
 	disconnect, temporary := disconnects()
 	text := err.Error()
 	isBusy := temporary.MatchString(text) && !lockout().MatchString(text)
+	mayRetry := len(l.tried) == 0 || isBusy
 	switch said := disconnect.FindStringSubmatch(text); {
-	case said != nil && (len(l.tried) == 0 || isBusy):
+	case said != nil && mayRetry:
 		closed := errcode.Errorf(errcode.StatusRetry, "server closed the connection: %.200s", said[1])
 		if isBusy {
 			closed.Err = backend.ErrBusy

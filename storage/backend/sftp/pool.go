@@ -187,7 +187,8 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 	case users == 0:
 		return s, false
 	case !s.sharesSessions():
-		return nil, mayOpen || (u == useAlone && shared == 1)
+		needsOwnSession := u == useAlone && shared == 1
+		return nil, mayOpen || needsOwnSession
 	case u == useRepeat, u == useAlone && !mayOpen && shared > 1:
 		if s.repeating {
 			return nil, mayOpen
@@ -197,7 +198,8 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 		return nil, true
 	}
 	mayOpen = mayOpen && shared+g.openingShared < g.mostShared(u, most)
-	if users >= most.users || (!s.ordered && users >= maxUsersUnordered) {
+	fullWithoutOrder := !s.ordered && users >= maxUsersUnordered
+	if users >= most.users || fullWithoutOrder {
 		return nil, mayOpen
 	}
 	if users >= s.spread(u) && u != useList && mayOpen && g.openingShared == 0 {

@@ -42,7 +42,9 @@ func (s *session) recognize() serverKind {
 	// Dropbear can run any program as their SFTP subsystem.
 	current := s.extensions[extensionLimits] && s.extensions["lsetstat@openssh.com"]
 	older := s.extensions["fstatvfs@openssh.com"] && s.extensions[extensionSync]
-	runsOpenSSH := (conn.isSSHD() || conn.runs("dropbear")) && (current || older)
+	hasExtensions := current || older
+	isKnownDaemon := conn.isSSHD() || conn.runs("dropbear")
+	runsOpenSSH := isKnownDaemon && hasExtensions
 	switch {
 	case runsOpenSSH, conn.isProFTPD():
 		return serverKind{recognized: true, keepsFiles: true, ordered: true, openSSH: conn.isSSHD() && current}

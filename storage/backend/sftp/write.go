@@ -170,7 +170,9 @@ func (w *writer) run(content io.Reader, closing func()) error {
 	// If the file was already fully written, reopen it only if it still needs to be synced, because some servers
 	// truncate a file when it is reopened.
 	size := w.upload.Size
-	if w.Offset > 0 && w.Offset == size && (!w.syncs || w.synced == size) {
+	isWritten := w.Offset > 0 && w.Offset == size
+	needsSync := w.syncs && w.synced != size
+	if isWritten && !needsSync {
 		return nil
 	}
 	if err := w.open(); err != nil {
@@ -288,7 +290,8 @@ func (w *writer) openFile(r caller) (stat *call, err error) {
 	// On OpenSSH, open temporary files without truncating them, so that a delayed OPEN cannot destroy data written by a
 	// later attempt. If a longer file was left over, the final size check catches it. Other servers may reject writes
 	// without the truncate flag.
-	if w.Offset == 0 && (w.inPlace() || !w.user.openSSH) {
+	needsTruncation := w.inPlace() || !w.user.openSSH
+	if w.Offset == 0 && needsTruncation {
 		flags |= openTruncate
 	}
 	if w.Exclusive {

@@ -75,7 +75,7 @@ func (w *walker) locate(ctx context.Context, dir string, link item, isFolder boo
 	if err != nil || target == "" {
 		return allowed, err
 	}
-	if avoided := w.opts.Avoided; avoided != "" && (contains(avoided, target) || contains(target, avoided)) {
+	if avoided := w.opts.Avoided; avoided != "" && overlap(avoided, target) {
 		return outside, nil
 	}
 	for passed := ""; ; {
@@ -96,6 +96,9 @@ func (w *walker) locate(ctx context.Context, dir string, link item, isFolder boo
 		passed += next + "/"
 	}
 }
+
+// overlap reports whether one path contains the other.
+func overlap(a, b string) bool { return contains(a, b) || contains(b, a) }
 
 // realTarget returns the absolute path of a symlink's target, or "". FTP can resolve only folder paths, so it falls
 // back to the link target included in many listings.

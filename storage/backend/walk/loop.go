@@ -21,7 +21,7 @@ func (w *walker) checkLoop(ctx context.Context, f *folder) error {
 	}
 	deep, err := w.read(ctx, probe, keepNone)
 	switch {
-	case err != nil && (ctx.Err() != nil || !concernsFolder(err)):
+	case err != nil && endsWalk(ctx, err):
 		return err
 	case err == nil && f.hasSameEntries(deep):
 		return errcode.Errorf(errcode.ListFailed, "folder loop detected: probably a symlink to a parent folder")

@@ -2,6 +2,7 @@ package walk
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	"godwit/storage/backend"
@@ -13,7 +14,7 @@ const unknownSize = content.UnknownSize
 
 // safeName reports whether a name stays inside its folder.
 func safeName(name string) bool {
-	return name != "" && name != "." && name != ".." && !strings.ContainsAny(name, "/\x00")
+	return !slices.Contains([]string{"", ".", ".."}, name) && !strings.ContainsAny(name, "/\x00")
 }
 
 // safePath reports whether all elements of a path are safe names.
@@ -41,7 +42,8 @@ const probePrefix = ".godwit-probe-"
 // hidden reports whether an entry is omitted from a listing. It reports temporary files to opts.Temporary.
 func hidden(entry backend.Info, opts backend.ListOptions) bool {
 	name := path.Base(entry.Path)
-	if entry.Dir || !Temporary(name) || (opts.Probes && strings.HasPrefix(name, probePrefix)) {
+	isWantedProbe := opts.Probes && strings.HasPrefix(name, probePrefix)
+	if entry.Dir || !Temporary(name) || isWantedProbe {
 		return opts.Skip != nil && opts.Skip(entry.Path)
 	}
 	if opts.Temporary != nil {

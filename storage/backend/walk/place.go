@@ -138,7 +138,7 @@ func findInParent(ctx context.Context, lister backend.Lister, at backend.Locatio
 func isDenied(err error) bool {
 	e, ok := errors.AsType[*errcode.Error](err)
 	if ok && e.Code == errcode.Status && !errors.Is(err, backend.ErrFolder) { // SFTP and FTP have no HTTP status
-		return e.Status == 0 || e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden
+		return slices.Contains([]int{0, http.StatusUnauthorized, http.StatusForbidden}, e.Status)
 	}
 	return ok && e.Code.Info().WebStatus == "FORBIDDEN"
 }
@@ -159,7 +159,8 @@ func statPage(ctx context.Context, b backend.Backend, at backend.Location, htmlI
 	}
 	_ = r.Body.Close() // only the headers are needed
 	info := r.Info()
-	info.Dir = place.NamesFolder(r.Redacted.ActualURL) || (htmlIsFolder && strings.HasPrefix(r.ContentType, "text/html"))
+	isIndexPage := htmlIsFolder && strings.HasPrefix(r.ContentType, "text/html")
+	info.Dir = place.NamesFolder(r.Redacted.ActualURL) || isIndexPage
 	return info, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"godwit/internal/retry"
@@ -121,5 +122,5 @@ func isForbidden(err error) bool {
 
 // mayBeThrottling reports whether e has a status that the host limiter already treats as a possible sign of throttling.
 func mayBeThrottling(e *errcode.Error) bool {
-	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable || e.Status == http.StatusForbidden
+	return slices.Contains([]int{http.StatusTooManyRequests, http.StatusServiceUnavailable, http.StatusForbidden}, e.Status)
 }

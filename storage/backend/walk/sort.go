@@ -145,7 +145,8 @@ func (s *sorter) sorted() iter.Seq2[item, error] {
 			return
 		}
 		for i, entry := range s.items {
-			if (i == 0 || entry.Path != s.items[i-1].Path) && !yield(*entry, nil) {
+			isDuplicate := i > 0 && entry.Path == s.items[i-1].Path
+			if !isDuplicate && !yield(*entry, nil) {
 				return
 			}
 		}

@@ -107,7 +107,7 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 		}
 	}
 	if err != nil {
-		if dir == "" || ctx.Err() != nil || !concernsFolder(err) {
+		if dir == "" || endsWalk(ctx, err) {
 			return err
 		}
 		if err := w.countFailure(); err != nil {
@@ -156,6 +156,9 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 	}
 	return nil
 }
+
+// endsWalk reports whether the failure to read a folder stops the whole listing.
+func endsWalk(ctx context.Context, err error) bool { return ctx.Err() != nil || !concernsFolder(err) }
 
 // countFailure records that an entry of the current folder cannot be entered. It returns an error if the tree appears
 // to be infinite.
@@ -207,7 +210,8 @@ func (w *walker) wanted(entry item) bool {
 	w.skipping.Lock()
 	defer w.skipping.Unlock()
 	leadsToAfter := w.opts.Recursive && entry.isSubfolder() && strings.HasPrefix(w.opts.After, entry.Path)
-	return (entry.Path > w.opts.After || leadsToAfter) && !hidden(entry.Info, w.opts)
+	isAhead := entry.Path > w.opts.After || leadsToAfter
+	return isAhead && !hidden(entry.Info, w.opts)
 }
 
 // capacity returns how many bytes of entries the next folder may keep in memory.

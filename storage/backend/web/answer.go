@@ -32,8 +32,9 @@ func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) 
 		return nil, refused(req, a)
 	}
 	part := a.status == http.StatusPartialContent
-	if mediaType, _, _ := strings.Cut(a.header.Get("Content-Type"), ";"); (part || a.ranged) && strings.EqualFold(
-		strings.TrimSpace(mediaType), "multipart/byteranges") {
+	mediaType, _, _ := strings.Cut(a.header.Get("Content-Type"), ";")
+	mayHaveRanges := part || a.ranged
+	if mayHaveRanges && strings.EqualFold(strings.TrimSpace(mediaType), "multipart/byteranges") {
 		return nil, badRange("server sent multiple ranges, expected one")
 	}
 	cr, e := rangeOf(a)
@@ -94,7 +95,7 @@ func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Er
 	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
 		return nil, e
 	}
-	if req.Size >= 0 && r.Size >= 0 && req.Size != r.Size {
+	if backend.SizesDiffer(req.Size, r.Size) {
 		return nil, backend.Changed(fmt.Sprintf("size is %d bytes, expected %d", r.Size, req.Size))
 	}
 	return r, nil
@@ -141,7 +142,8 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 // than as a changed file.
 func checkTotal(req *backend.Request, cr contentRange) *errcode.Error {
 	total := max(cr.Total, cr.Last+1)
-	if req.Size < 0 || total == req.Size || (cr.Total < 0 && total < req.Size) {
+	mayFit := cr.Total < 0 && total < req.Size
+	if req.Size < 0 || total == req.Size || mayFit {
 		return nil
 	}
 	text := fmt.Sprintf("size is %d bytes, expected %d", total, req.Size)

@@ -49,5 +49,6 @@ func parseContentRange(s string) (contentRange, bool) {
 	if r.Last, ok = network.ParseNumber(last); !ok {
 		return contentRange{}, false
 	}
-	return r, r.First <= r.Last && (r.Total < 0 || r.Last < r.Total)
+	withinTotal := r.Total < 0 || r.Last < r.Total
+	return r, r.First <= r.Last && withinTotal
 }

@@ -84,7 +84,8 @@ func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *
 func isStoredCompressed(req *backend.Request, r *backend.Response) bool {
 	// Apache's index pages round sizes, but its ETags start with the exact size.
 	isTagged := req.Listed && strings.HasPrefix(r.Validator.ETag, fmt.Sprintf(`"%x-`, r.Size))
-	return r.Size > 0 && (r.Size == req.KnownSize || isTagged)
+	isStoredSize := r.Size == req.KnownSize || isTagged
+	return r.Size > 0 && isStoredSize
 }
 
 // hasSizeInNginxTag reports whether the ETag ends with the response size, as nginx ETags do for static files. A file
@@ -127,7 +128,8 @@ const maxMeasured = 1 << 20
 // if so sets the size in r. This is needed because Go's file server omits the length when it sends a Content-Encoding.
 // The whole body remains readable afterwards.
 func measure(r *backend.Response, expected int64) error {
-	if r.Size >= 0 || expected <= 0 || expected > maxMeasured {
+	measurable := 0 < expected && expected <= maxMeasured
+	if r.Size >= 0 || !measurable {
 		return nil
 	}
 	start, err := io.ReadAll(io.LimitReader(r.Body, expected+1))

@@ -70,7 +70,8 @@ func (c *Client) explainLogin(h *hop, e *errcode.Error) {
 	}
 	login, sent := c.loginFor(h)
 	forbidden := sent && e.Status == http.StatusForbidden
-	rejected := e.Status == http.StatusUnauthorized || e.Code == errcode.Login || forbidden
+	unauthorized := e.Status == http.StatusUnauthorized || e.Code == errcode.Login
+	rejected := unauthorized || forbidden
 	sentAsSupplied := h.trusted && h.login == ""
 	if !rejected || sentAsSupplied {
 		return

@@ -70,7 +70,8 @@ func (h hop) userHeaders(req *backend.Request) []place.Header {
 // leadsOn reports whether a 3xx response that is not one of the usual redirects, such as status 300, has a Location
 // header that should be followed (RFC 9110, section 15.4.1).
 func leadsOn(status int, h http.Header) bool {
-	return status/100 == 3 && status != http.StatusNotModified && status != http.StatusUseProxy && h.Get("Location") != ""
+	isRedirect := status/100 == 3 && !slices.Contains([]int{http.StatusNotModified, http.StatusUseProxy}, status)
+	return isRedirect && h.Get("Location") != ""
 }
 
 // next returns the hop that follows a redirect response.
@@ -90,7 +91,8 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	n.trusted = h.trusted && network.SameOrigin(h.url, target)
 	n.url = target
 	n.redirects++
-	n.temporary = h.temporary || (status != http.StatusMovedPermanently && status != http.StatusPermanentRedirect)
+	permanent := status == http.StatusMovedPermanently || status == http.StatusPermanentRedirect
+	n.temporary = h.temporary || !permanent
 	if login != "" || !network.SameOrigin(h.url, target) {
 		n.login = login
 	}

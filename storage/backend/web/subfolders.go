@@ -47,7 +47,8 @@ func (a *ambiguousEntries) resolve(isFolder func(name string) (bool, error)) err
 	probed := 0
 	for _, entry := range a.entries {
 		extension := path.Ext(entry.Path)
-		if !fileExtensions[extension] && (hasFolders || probed < maxFilesProbed) {
+		mayProbe := hasFolders || probed < maxFilesProbed
+		if !fileExtensions[extension] && mayProbe {
 			var err error
 			if entry.Dir, err = isFolder(entry.Path); err != nil {
 				return err

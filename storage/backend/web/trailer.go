@@ -29,7 +29,8 @@ type trailedBody struct {
 // checkTrailer wraps r.Body to verify the digests that the response announces as trailers. It does nothing unless the
 // response contains the whole, unencoded content.
 func checkTrailer(r *backend.Response, response *http.Response) {
-	if len(response.Trailer) == 0 || r.Offset != 0 || r.Length != r.Size || encodingOf(response.Header) != "" {
+	isWhole := r.Offset == 0 && r.Length == r.Size
+	if len(response.Trailer) == 0 || !isWhole || encodingOf(response.Header) != "" {
 		return
 	}
 	digesters := map[string]*content.Digester{}

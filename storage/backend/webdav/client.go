@@ -95,7 +95,8 @@ func (c *Client) statFile(ctx context.Context, at backend.Location) (info backen
 func (c *Client) statOnce(ctx context.Context, at backend.Location) (backend.Info, error) {
 	info, err := backend.StatByHead(ctx, c.openFile, at)
 	versioned := info.ETag != "" || !info.ModTime.IsZero()
-	if err != nil || (info.Size > 0 && versioned) {
+	sufficient := info.Size > 0 && versioned
+	if err != nil || sufficient {
 		return info, err
 	}
 	// Some servers respond to HEAD without a size, or with the size of the empty response body.
@@ -131,7 +132,9 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 		return nil, e
 	}
 	// A GET on a folder may return an index page, which must not be mistaken for a file.
-	if kind, _, _ := mime.ParseMediaType(r.ContentType); req.Validator.Empty() && (kind == "text/html" || strings.HasSuffix(r.Redacted.ActualURL, "/")) {
+	kind, _, _ := mime.ParseMediaType(r.ContentType)
+	mayBeIndex := kind == "text/html" || strings.HasSuffix(r.Redacted.ActualURL, "/")
+	if req.Validator.Empty() && mayBeIndex {
 		info, e := c.describeFor(ctx, at, home)
 		if e == nil && info.Dir {
 			e = backend.IsFolder()
@@ -149,7 +152,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 
 // mayBeFolder reports whether some servers return this status for a GET on a folder.
 func mayBeFolder(status int) bool {
-	return status == http.StatusForbidden || status == http.StatusNotFound || status == http.StatusMethodNotAllowed
+	return slices.Contains([]int{http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed}, status)
 }
 
 func (c *Client) isFolder(ctx context.Context, at backend.Location, home string) bool {

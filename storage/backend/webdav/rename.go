@@ -49,8 +49,9 @@ func (c *uploadConn) move(from, to backend.Location, overwrite fileserver.Overwr
 		return fileserver.Exists()
 	}
 	e := c.Explain(err).Err
+	rejected := e.Status != 0 && e.Code.Class() != errcode.Transient
 	// Apache responds with 500 if a folder is missing or protected.
-	if e.Status == http.StatusInternalServerError || (e.Status != 0 && e.Code.Class() != errcode.Transient) {
+	if e.Status == http.StatusInternalServerError || rejected {
 		return errcode.Errorf(errcode.Status, "failed to rename file (status %d)", e.Status)
 	}
 	return e

@@ -286,7 +286,8 @@ func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) err
 // checkDestination returns an error if a MOVE would replace a folder, or a file that must not be overwritten.
 func (c *uploadConn) checkDestination(url string, overwrite fileserver.Overwrite) error {
 	there, err := c.lookupOnce(url)
-	if there.Dir || (there.Exists && overwrite == fileserver.OverwriteNever) {
+	isProtected := there.Exists && overwrite == fileserver.OverwriteNever
+	if there.Dir || isProtected {
 		return fileserver.Exists()
 	}
 	return err

@@ -160,7 +160,8 @@ func (s *Store) commitGroup(group []*groupedWrite) {
 		return withheld
 	})
 	results, failed := s.pool.write(ctx, statements...)
-	if withheld != nil || (failed != nil && wasRejected(failed)) {
+	rejected := failed != nil && wasRejected(failed)
+	if withheld != nil || rejected {
 		failed = nil
 	}
 	for _, result := range results {

@@ -80,7 +80,8 @@ func ping(ctx context.Context, conn *pgconn.PgConn) error {
 func (p pool) discard(ctx context.Context, conn borrowed[*pgconn.PgConn], cause error) {
 	broken := conn.Value().IsClosed() && ctx.Err() == nil
 	conn.Destroy()
-	if broken || errors.Is(cause, errReadOnly) || errors.Is(cause, errServerChanged) {
+	lostPrimary := errors.Is(cause, errReadOnly) || errors.Is(cause, errServerChanged)
+	if broken || lostPrimary {
 		p.primary.connected.Store(false)
 		p.leases.conns.Reset()
 		p.others.conns.Reset()

@@ -85,7 +85,8 @@ func (p *primary) connect(ctx context.Context, spare bool) (*pgconn.PgConn, erro
 	defer cancel()
 	limitWait := func() { time.AfterFunc(connectTimeout, cancel) }
 	found, err := p.visit(ctx, first, limitWait)
-	mayBeRunning := err != nil || (len(first) == 0 && lookupErr != nil)
+	unresolved := len(first) == 0 && lookupErr != nil
+	mayBeRunning := err != nil || unresolved
 	unchanged := len(found) > 0 && found[0].is(before)
 	if unchanged && p.connected.Load() {
 		found[0].inUse = true
@@ -136,7 +137,8 @@ func (p *primary) choose(found []candidate, failed error, before server, stay bo
 			return candidate{}, errServerChanged
 		}
 	}
-	if best.hasState && best.writable && !slices.ContainsFunc(p.used, best.is) {
+	isPrimary := best.hasState && best.writable
+	if isPrimary && !slices.ContainsFunc(p.used, best.is) {
 		p.used = append(p.used, best.server)
 	}
 	p.chosen = best.server

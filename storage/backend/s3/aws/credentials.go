@@ -103,11 +103,12 @@ func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider
 	}
 	// Keys in the environment take precedence, unless they are only used to assume the profile's role.
 	roleFromEnvironment := p.get("credential_source") == "Environment"
+	expectsKeys := roleFromEnvironment || os.Getenv("AWS_ACCESS_KEY_ID") != ""
 	switch keys := env.Credentials; {
 	case server.Profile != "" && !roleFromEnvironment:
 	case keys.HasKeys() && !roleFromEnvironment:
 		return staticProvider(keys), nil
-	case !keys.HasKeys() && (roleFromEnvironment || os.Getenv("AWS_ACCESS_KEY_ID") != ""):
+	case expectsKeys && !keys.HasKeys():
 		return nil, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must both be set")
 	}
 	options := loadOptions(p, server)
@@ -191,7 +192,8 @@ func isInstanceRole(provider sdk.CredentialsProvider) bool {
 func meansNoRole(err error) bool {
 	status := statusOf(err)
 	listing := strings.Contains(err.Error(), "no EC2 IMDS role found") || strings.Contains(err.Error(), "empty EC2 IMDS role list")
-	return listing && status < http.StatusInternalServerError && status != http.StatusTooManyRequests
+	outage := status >= http.StatusInternalServerError || status == http.StatusTooManyRequests
+	return listing && !outage
 }
 
 // statusOf returns the HTTP status of an SDK error, or 0.

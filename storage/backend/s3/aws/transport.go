@@ -92,7 +92,9 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 // replaced, or there are none and requests have been rejected for at least searchInterval.
 func (t *Transport) needsCredentials(req *http.Request, resp *http.Response, code string) bool {
 	if req.Header.Get("Authorization") != "" || resp.StatusCode != http.StatusForbidden {
-		return strings.HasPrefix(code, CodeExpired) || (t.Renewable && (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch"))
+		keyRejected := code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch"
+		mayBeRenewed := t.Renewable && keyRejected
+		return strings.HasPrefix(code, CodeExpired) || mayBeRenewed
 	}
 	now := time.Now()
 	t.firstRefused.CompareAndSwap(nil, &now)

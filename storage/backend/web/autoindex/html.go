@@ -83,7 +83,7 @@ type htmlPage struct {
 func (p *htmlPage) parse(r io.Reader) error {
 	in := html.NewTokenizer(r)
 	in.SetMaxBuf(maxToken)
-	for read := 0; p.isIndex || p.AnyTitle || read < maxPreamble; {
+	for read := 0; p.countsAsIndex() || read < maxPreamble; {
 		kind := in.Next()
 		raw := string(in.Raw())
 		read += len(raw)
@@ -112,6 +112,9 @@ func (p *htmlPage) parse(r io.Reader) error {
 	return unknownPage()
 }
 
+// countsAsIndex reports whether the page was recognized as an index, or the user declared it to be one.
+func (p *htmlPage) countsAsIndex() bool { return p.isIndex || p.AnyTitle }
+
 // end validates the page after the tokenizer stops with err. inTag indicates that it stopped in the middle of a tag.
 func (p *htmlPage) end(err error, inTag bool) error {
 	switch {
@@ -134,7 +137,8 @@ func (p *htmlPage) end(err error, inTag bool) error {
 	}
 	// Accept a page without closing tags only if it has an entry or a navigation link, because a server that fails
 	// right after writing the page header may still end the response cleanly.
-	mayLackTags := p.Delimited && !inTag && (p.count > 0 || p.navigable)
+	hasLinks := p.count > 0 || p.navigable
+	mayLackTags := p.Delimited && !inTag && hasLinks
 	isEmpty := p.count == 0 && (p.navigable || !p.hasText)
 	_, _, _, isNexus := splitNexus(p.Folder)
 	switch {
@@ -148,7 +152,7 @@ func (p *htmlPage) end(err error, inTag bool) error {
 		return checkSilentLimit(p.count, "Nexus", "nexus.browse.component.tree.maxHtmlNodes")
 	case p.isCaddy:
 		return checkCaddyLimit(p.count)
-	case p.count == 0 && p.hasScript && !p.navigable && p.Number == 1:
+	case !hasLinks && p.hasScript && p.Number == 1:
 		return errcode.Errorf(errcode.ListFailed,
 			"index page has no entries, but may load them with a script; use the URL that the script reads, such as a bucket URL")
 	}
@@ -317,7 +321,7 @@ func (p *htmlPage) startLink(href string) error {
 		p.lastText = ""
 	}
 	p.resolve(link)
-	if link.target == nil && link.list != nil && (p.isIndex || p.AnyTitle) {
+	if link.target == nil && link.list != nil && p.countsAsIndex() {
 		return errcode.Errorf(errcode.ListFailed, "malformed link in index page: %.200q", href)
 	}
 	if p.link != nil && p.link.href == href && p.link.list == link.list {

@@ -38,8 +38,9 @@ func (s *sending) Read(p []byte) (int, error) {
 	}
 	n, err := s.body.Read(p[:min(int64(len(p)), s.left)])
 	s.left -= int64(n)
+	isComplete := errors.Is(err, io.EOF) && s.left == 0
 	switch {
-	case err == nil || (errors.Is(err, io.EOF) && s.left == 0):
+	case err == nil || isComplete:
 		return n, nil
 	case errors.Is(err, io.EOF):
 		err = errcode.Errorf(errcode.SourceChanged, "content ended %d bytes early", s.left)
@@ -119,7 +120,8 @@ func contentStartsWith(ctx context.Context, d *upload.Upload, prefix []byte) (bo
 // knownSum returns the SHA-256 of the content, if the sum is known and the n bytes at offset are
 // the whole content.
 func knownSum(d *upload.Upload, offset, n int64) ([]byte, bool) {
-	if offset != 0 || n != d.Size || d.SHA256 == "" {
+	isWhole := offset == 0 && n == d.Size
+	if !isWhole || d.SHA256 == "" {
 		return nil, false
 	}
 	sum, err := hex.DecodeString(d.SHA256)

@@ -34,7 +34,8 @@ func folderOf(d *upload.Upload) string {
 	}
 	isCondition := func(h place.Header) bool { return strings.HasPrefix(strings.ToLower(h.Name), "if-") }
 	isPut := d.Method == http.MethodPut || d.Method == ""
-	if !isPut || d.Size > maxSmallPut || slices.ContainsFunc(d.Headers, isCondition) {
+	isSmallPut := isPut && d.Size <= maxSmallPut
+	if !isSmallPut || slices.ContainsFunc(d.Headers, isCondition) {
 		return ""
 	}
 	key := sha256.Sum256(fmt.Appendf(nil, "%q %#v %#v", target[:strings.LastIndexByte(target, '/')], d.Headers, d.Network))

@@ -287,6 +287,7 @@ func ietfCompleted(ctx context.Context, c *Client, d *upload.Upload, r *Reply, e
 // offset. last is set if the request was meant to complete the upload.
 func appended(r *Reply, at, n int64, last bool) (chunkResult, *upload.Failure) {
 	offset, told := fieldInteger(r.Header, "Upload-Offset")
+	mayHaveAll := !told || offset == at+n
 	switch {
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		return chunkResult{}, r.Forgotten()
@@ -294,7 +295,7 @@ func appended(r *Reply, at, n int64, last bool) (chunkResult, *upload.Failure) {
 		return chunkResult{}, r.Failed(errcode.UploadOffset, "server did not acknowledge %d bytes of the upload", at)
 	case !r.OK():
 		return chunkResult{}, ietfRefused(r)
-	case last && (!told || offset == at+n):
+	case last && mayHaveAll:
 		return chunkResult{}, r.Failed(errcode.UploadOffset, "server did not confirm that the upload is complete")
 	}
 	got := chunkResult{Offset: at + n, Answer: r.Answer()}

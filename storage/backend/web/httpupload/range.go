@@ -42,7 +42,8 @@ func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Fou
 
 // lengthOf returns the Content-Length of a HEAD response.
 func lengthOf(r *Reply) (int64, bool) {
-	if (r.Status != http.StatusOK && r.Status != http.StatusNoContent) || r.Header.Get("Content-Encoding") != "" {
+	found := r.Status == http.StatusOK || r.Status == http.StatusNoContent
+	if !found || r.Header.Get("Content-Encoding") != "" {
 		return 0, false
 	}
 	return network.ParseNumber(strings.TrimSpace(r.Header.Get("Content-Length")))

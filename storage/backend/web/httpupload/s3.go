@@ -57,7 +57,9 @@ func checkS3Parts(d *upload.Upload) *errcode.Error {
 		return errcode.Errorf(errcode.Internal, "upload has no part size")
 	}
 	count := max(1, (d.Size+size-1)/size)
-	if urls := len(d.Outgoing.Presigned.PartURLs); (urls > 0 && int64(urls) < count) || count > request.MaxPresigned {
+	urls := len(d.Outgoing.Presigned.PartURLs)
+	tooFewURLs := urls > 0 && int64(urls) < count
+	if tooFewURLs || count > request.MaxPresigned {
 		return errcode.Errorf(errcode.Presigned, "upload needs %d parts of %d bytes, but has %d part URLs", count, size, urls)
 	}
 	return nil

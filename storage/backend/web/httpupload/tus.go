@@ -336,6 +336,7 @@ func (u *tusUpload) checksum(ctx context.Context, d *upload.Upload, header http.
 func (tus) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
 	return c.abandon(ctx, d, url, tusHeader(), func(h http.Header) bool {
 		offset := h.Get("Upload-Offset")
-		return offset != "" && (offset != h.Get("Upload-Length") || h.Get("Upload-Concat") == "partial")
+		unfinished := offset != h.Get("Upload-Length") || h.Get("Upload-Concat") == "partial"
+		return offset != "" && unfinished
 	})
 }
