@@ -50,8 +50,9 @@ func (b *builder) narrow(fields []field, chosen field) []field {
 		case main.chosen || f.subject != "":
 			return false
 		}
-		ofMain := main.isPlainURL() || (f.isDigestCell() && f.column == main.column+1)
-		if ofMain && f.role == roleDigest && !hasOwnDigest && !isMissing(f.value) {
+		followsMain := f.isDigestCell() && f.column == main.column+1
+		ofMain := main.isPlainURL() || followsMain
+		if ofMain && f.hasDigest() && !hasOwnDigest {
 			b.warn("%s is not checked: it applies to %s", f, main)
 		}
 		return ofMain

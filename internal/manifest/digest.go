@@ -89,7 +89,8 @@ func LooksLikeDigest(value string) bool {
 		// Without ":" or "=", an algorithm prefix alone does not make the value a digest, because a file may be called
 		// "md5-test" or "sha256 notes".
 		explicit := strings.ContainsAny(value[:len(value)-len(digits)], ":=")
-		return explicit || (len(digits) >= 22 && strings.Trim(digits, alphanumeric+"+/=") == "")
+		looksEncoded := len(digits) >= 22 && strings.Trim(digits, alphanumeric+"+/=") == ""
+		return explicit || looksEncoded
 	}
 	if base64Algorithm(value) != "" {
 		return true
@@ -103,7 +104,8 @@ func LooksLikeDigest(value string) bool {
 			mistyped++
 		}
 	}
-	return mistyped == 0 || (mistyped <= 2 && algorithmsBySize[len(value)/2] != "")
+	hasTypo := mistyped <= 2 && algorithmsBySize[len(value)/2] != ""
+	return mistyped == 0 || hasTypo
 }
 
 // isBlobName reports whether a value has the form "sha256-HEX", which content-addressed stores use
@@ -176,7 +178,8 @@ func (b *builder) addDigest(e *Entry, f field) error {
 	if !unsupported {
 		return nil
 	}
-	if len(e.Checksums) == 0 && (f.algorithm == "" || isSupported(f.algorithm)) {
+	mayBeSupported := f.algorithm == "" || isSupported(f.algorithm)
+	if len(e.Checksums) == 0 && mayBeSupported {
 		return errcode.Errorf(errcode.Checksum, "%s cannot be checked: %v", f, errUnsupported)
 	}
 	b.warn("%s is not checked: %v", f, errUnsupported)
@@ -185,10 +188,13 @@ func (b *builder) addDigest(e *Entry, f field) error {
 
 // warnIfDigest warns about an unused field that looks like a digest by its name or its value.
 func (b *builder) warnIfDigest(f field) {
-	if (f.role == roleDigest && !isMissing(f.value)) || LooksLikeDigest(f.value) {
+	if f.hasDigest() || LooksLikeDigest(f.value) {
 		b.warn("%s looks like a checksum, but is not checked; put each file's checksum in its \"checksum\" field", f)
 	}
 }
+
+// hasDigest reports whether f is a checksum field that is filled in.
+func (f field) hasDigest() bool { return f.role == roleDigest && !isMissing(f.value) }
 
 // archiveExtensions lists the files whose URL may end in a bare digest, as in conda's lists. In other URLs, such a
 // fragment may be an anchor or a commit.
@@ -202,7 +208,8 @@ func FragmentChecksums(url string) (content.Checksums, *errcode.Error) {
 		return nil, nil
 	}
 	bare, _ := content.ReadChecksum(fragment)
-	if (bare.Algorithm == "md5" || bare.Algorithm == "sha256") && slices.Contains(archiveExtensions, path.Ext(place.FileName(file))) {
+	isUsual := bare.Algorithm == "md5" || bare.Algorithm == "sha256"
+	if isUsual && slices.Contains(archiveExtensions, path.Ext(place.FileName(file))) {
 		return content.Checksums{bare}, nil
 	}
 	for parameter := range strings.SplitSeq(fragment, "&") {

@@ -187,7 +187,7 @@ func (b *builder) readOuter(members []jsonMember) (algorithm []field) {
 func (b *builder) checkOnlyEntry(fields []field, indented bool) error {
 	nested := ""
 	for _, f := range fields {
-		isNestedURL := f.item != "" && f.role == roleURL && isSource(f.value)
+		isNestedURL := f.item != "" && f.hasSourceURL()
 		if isNestedURL && (nested == "" || promisesFile(f.label)) {
 			nested = f.label
 		}

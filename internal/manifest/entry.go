@@ -183,7 +183,7 @@ func isFurtherURL(f, first field, fields []field) bool {
 		case d.subject != f.subject || !d.isBeside(f) || isMissing(d.value):
 		case d.role == roleDigest && d.column == 0:
 			return true
-		case d.column > 0 && (d.role == roleDigest || d.role == roleDest || d.role == roleSize):
+		case d.column > 0 && d.hasRole(roleDigest, roleDest, roleSize):
 			oneFile = false
 		}
 	}
@@ -216,7 +216,7 @@ func (b *builder) usualSources(fields []field) []int {
 	// Try the rules in order and use the first one that matches a field.
 	for _, rule := range []func(f field) bool{
 		func(f field) bool { return strings.EqualFold(f.label, "url") && isSource(f.value) },
-		func(f field) bool { return f.isPlainURL() && (isSource(f.value) || isHostPath(f)) },
+		func(f field) bool { return f.isPlainURL() && f.isAddress() },
 		func(f field) bool { return f.isPlainURL() && f.value != "" && (b.base != nil || f.label == "") },
 	} {
 		if i := slices.IndexFunc(fields, rule); i >= 0 {
@@ -227,8 +227,8 @@ func (b *builder) usualSources(fields []field) []int {
 	if !slices.ContainsFunc(fields, func(f field) bool { return f.isPlainURL() && f.value == "" }) {
 		hasURLColumn := slices.ContainsFunc(fields, func(f field) bool { return f.role == roleURL })
 		for i, f := range fields {
-			named := f.role == roleURL && (isSource(f.value) || isHostPath(f))
-			served := (f.role == roleOther || f.role == roleDest) && onServer(f.value)
+			named := f.role == roleURL && f.isAddress()
+			served := f.hasRole(roleOther, roleDest) && onServer(f.value)
 			inBucket := f.role == roleOther && isSource(f.value) && !hasURLColumn
 			if named || (!f.member && (served || inBucket)) {
 				found = append(found, i)
@@ -252,6 +252,14 @@ func isHostPath(f field) bool {
 	host, _, found := strings.Cut(f.value, "/")
 	return found && strings.Contains(strings.Trim(host, "."), ".") && strings.HasSuffix(strings.ToLower(f.label), "ftp")
 }
+
+// isAddress reports whether the value locates a source, with or without a scheme.
+func (f field) isAddress() bool { return isSource(f.value) || isHostPath(f) }
+
+// hasSourceURL reports whether f is a URL field that holds a source.
+func (f field) hasSourceURL() bool { return f.role == roleURL && isSource(f.value) }
+
+func (f field) hasRole(roles ...role) bool { return slices.Contains(roles, f.role) }
 
 // splitSources returns the URLs in a field. Since a URL may contain semicolons, they are treated as separators only if
 // the field has no scheme, is the chosen column, or has as many values as a digest field.
@@ -329,7 +337,7 @@ func (b *builder) use(files []file, fields []field, f field) error {
 		if first := fields[files[0].source]; f.label == "" && first.label != "" && place.FileName(f.value) != place.FileName(e.URL) {
 			b.warn("%s has no header, so its URLs are used only as mirrors; if they are separate files, put each on its own row", f)
 		}
-	case (f.role == roleDigest || f.role == roleSize) && entries != nil:
+	case f.hasRole(roleDigest, roleSize) && entries != nil:
 		return b.describe(entries, f)
 	case f.isUnusedURL():
 		b.warnOfURLs(f)
@@ -350,9 +358,10 @@ func (f field) isUnusedURL() bool {
 	case roleDigest, roleOption:
 		return false
 	case roleDest: // a destination may be in a bucket
-		return onServer(f.value) && !(f.member && strings.EqualFold(f.label, "name"))
+		isName := f.member && strings.EqualFold(f.label, "name")
+		return onServer(f.value) && !isName
 	}
-	return onServer(f.value) || (f.role == roleURL && isSource(f.value))
+	return onServer(f.value) || f.hasSourceURL()
 }
 
 func (b *builder) warnOfURLs(f field) {

@@ -180,7 +180,7 @@ func (p *lineParser) hasURL(cells []string) bool {
 		}
 		mayBePath := f.role != roleOther && cell != "" && cell != f.label
 		isPath := mayBePath && (p.base != nil || p.isRemote(cell))
-		if isSource(cell) || isHostPath(f) || isPath {
+		if f.isAddress() || isPath {
 			return true
 		}
 	}
@@ -200,11 +200,13 @@ func (p *lineParser) isRowWithHash(n int, text string) bool {
 	}
 	cells, _ := p.split(text, p.separator)
 	first := p.nameOf(p.columns[0]).role
-	beginsWithURL := (first == roleURL && !isMissing(cells[0])) || strings.Contains(cells[0], "://")
+	fillsURLColumn := first == roleURL && !isMissing(cells[0])
+	beginsWithURL := fillsURLColumn || strings.Contains(cells[0], "://")
 	if beginsWithURL || len(cells) < 2 || !p.hasURL(cells) {
 		return false
 	}
-	if isRemark(cells[0]) || (first == roleDest && !isMissing(cells[0])) {
+	beginsWithName := first == roleDest && !isMissing(cells[0])
+	if isRemark(cells[0]) || beginsWithName {
 		p.hiddenRow = cmp.Or(p.hiddenRow, n)
 		return false
 	}
@@ -454,10 +456,13 @@ func (p *lineParser) heading(text string) bool {
 func (p *lineParser) namesColumns(cells []string) bool {
 	return slices.ContainsFunc(cells, p.isURLColumn) || slices.ContainsFunc(cells, func(cell string) bool {
 		name := p.nameOf(cell)
-		if strings.ContainsAny(cell, "/.") || (name.role != roleURL && name.role != roleDigest) {
+		isKnown := name.role == roleURL || name.role == roleDigest
+		if strings.ContainsAny(cell, "/.") || !isKnown {
 			return false
 		}
-		return (name.role == roleURL && name.subject == "") || (len(cells) > 1 && !strings.ContainsAny(cells[0], "/."))
+		isPlainURL := name.role == roleURL && name.subject == ""
+		mayBeHeader := len(cells) > 1 && !strings.ContainsAny(cells[0], "/.")
+		return isPlainURL || mayBeHeader
 	})
 }
 

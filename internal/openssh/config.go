@@ -200,7 +200,8 @@ func glob(pattern string) ([]string, error) {
 }
 
 func (c *Config) expandHome(path string) string {
-	if c.env != nil && (path == "~" || strings.HasPrefix(path, "~/")) {
+	inHome := path == "~" || strings.HasPrefix(path, "~/")
+	if c.env != nil && inHome {
 		return c.env.Home + path[1:]
 	}
 	return path

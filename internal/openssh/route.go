@@ -43,7 +43,8 @@ func (h *Host) Address() string { return net.JoinHostPort(h.Name, cmp.Or(h.Port,
 
 // NamesFiles reports whether the settings refer to local files.
 func (h *Host) NamesFiles() bool {
-	return (h.Agent != "" && h.Agent != NoAgent) || len(h.IdentityFiles)+len(h.CertificateFiles)+len(h.KnownHostsFiles) > 0
+	namesAgent := h.Agent != "" && h.Agent != NoAgent
+	return namesAgent || len(h.IdentityFiles)+len(h.CertificateFiles)+len(h.KnownHostsFiles) > 0
 }
 
 // Route describes how to reach a server.
@@ -148,7 +149,9 @@ func (s *search) host() (Host, error) {
 		IdentitiesOnly:     s.isOn("identitiesonly"),
 		PrefersInteractive: prefersInteractive(s.value("preferredauthentications")),
 	}
-	if port, err := strconv.ParseUint(h.Port, 10, 16); h.Port != "" && (err != nil || port == 0) {
+	port, err := strconv.ParseUint(h.Port, 10, 16)
+	validPort := err == nil && port != 0
+	if h.Port != "" && !validPort {
 		return h, fmt.Errorf("invalid port %q", h.Port)
 	}
 	h.IdentityFiles = s.paths("identityfile", &h)

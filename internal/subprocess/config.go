@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/transfer/chars"
 	"godwit/transfer/request"
 )
 
@@ -183,7 +184,5 @@ func isVariableName(name string) bool {
 	if name == "" || ('0' <= name[0] && name[0] <= '9') {
 		return false
 	}
-	return !strings.ContainsFunc(name, func(r rune) bool {
-		return r != '_' && !(('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') || ('0' <= r && r <= '9'))
-	})
+	return chars.Only(name, "_")
 }

@@ -40,7 +40,8 @@ var ErrNotText = errors.New("file is UTF-16 without a byte order mark, or is not
 // Check returns [ErrNotText] if content has a NUL byte in its first character or beside an early line break.
 func Check(content []byte) error {
 	head := string(narrow(content[:min(len(content), 4096)]))
-	if strings.Contains(head[:min(len(head), 2)], "\x00") || strings.Contains(head, "\x00\n") || strings.Contains(head, "\n\x00") {
+	hasNULAtLineBreak := strings.Contains(head, "\x00\n") || strings.Contains(head, "\n\x00")
+	if strings.Contains(head[:min(len(head), 2)], "\x00") || hasNULAtLineBreak {
 		return ErrNotText
 	}
 	return nil
@@ -74,7 +75,8 @@ func Names(content []byte) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for line := range strings.SplitSeq(text, "\n") {
 			separator := "\r"
-			if unix && (line == "Icon\r" || strings.HasSuffix(line, "/Icon\r")) {
+			isMacIcon := line == "Icon\r" || strings.HasSuffix(line, "/Icon\r")
+			if unix && isMacIcon {
 				separator = "\n"
 			}
 			for name := range strings.SplitSeq(line, separator) {
