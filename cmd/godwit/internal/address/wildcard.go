@@ -117,3 +117,8 @@ func FolderName(url string) string {
 	at, _ := place.ParseFolder(url, "") // the sync reports an invalid URL
 	return place.SafeName(path.Base(path.Join(at.Host(), at.Path())))
 }
+
+// SpansFolders reports whether the pattern can match entries below the first level of its folder.
+func (w *Wildcard) SpansFolders() bool {
+	return strings.Contains(strings.TrimSuffix(w.Name, "/"), "/") || strings.Contains(w.Name, "**")
+}

@@ -130,7 +130,7 @@ func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) 
 
 // printNextSteps tells the user how to wait for or cancel the drain after the command was interrupted.
 func (d *drainCommand) printNextSteps(name string, err error) {
-	if !cli.StoppedWaiting(err) || d.quiet.Quiet || d.a.Format == cli.JSON {
+	if !cli.StoppedWaiting(err) || !d.quiet.ShowsHints(d.a) {
 		return
 	}
 	fmt.Fprintf(d.a.Stderr, "The drain is still in progress. To wait for it: %s\n  To cancel it: %s\n",

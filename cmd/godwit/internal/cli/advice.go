@@ -50,7 +50,8 @@ func (a *App) Given(name string) bool {
 	variable, _ := a.LookupFor(a.Command)(EnvVariable(name))
 	return flag.Changed || variable != "" || slices.ContainsFunc(a.flagArguments(), func(arg string) bool {
 		arg, _, _ = strings.Cut(arg, "=")
-		return arg == "--"+name || (flag.Shorthand != "" && arg == "-"+flag.Shorthand)
+		isShorthand := flag.Shorthand != "" && arg == "-"+flag.Shorthand
+		return arg == "--"+name || isShorthand
 	})
 }
 
@@ -76,7 +77,9 @@ func (a *App) Offers(name string) bool {
 
 // movesFolder reports whether the command creates a sync that removes its source files.
 func (a *App) movesFolder() bool {
-	return a.Given("remove-source") || a.Given("archive-dir") || (a.isOneOf("mv") && a.Given("recursive"))
+	hasMoveFlag := a.Given("remove-source") || a.Given("archive-dir")
+	movesRecursively := a.isOneOf("mv") && a.Given("recursive")
+	return hasMoveFlag || movesRecursively
 }
 
 // adviceWithout maps error codes whose hint mentions a flag to an alternative hint, which is shown if that flag cannot

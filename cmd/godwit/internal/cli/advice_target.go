@@ -101,7 +101,10 @@ func (a *App) givenTargetFlags(advised *cobra.Command, words []string) (flags []
 			continue
 		}
 		flag := advised.Flag(name)
-		if flag == nil || !slices.Contains(targetFlags, name) || slices.Contains(words, "--"+name) || slices.Contains(words, "-"+flag.Shorthand) {
+		if flag == nil || !slices.Contains(targetFlags, name) {
+			continue
+		}
+		if slices.Contains(words, "--"+name) || slices.Contains(words, "-"+flag.Shorthand) {
 			continue
 		}
 		if name == "server" && strings.ContainsAny(value, "@?") { // the URL may contain a secret

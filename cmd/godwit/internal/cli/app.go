@@ -103,7 +103,9 @@ func TerminalWidth(stream any) int {
 
 // Colored reports whether output to the stream may use color. See https://no-color.org.
 func (a *App) Colored(stream any) bool {
-	value, set := a.Lookup("NO_COLOR")
+	noColor, set := a.Lookup("NO_COLOR")
 	kind, _ := a.Lookup("TERM")
-	return IsTerminal(stream) && (!set || value == "") && kind != "dumb"
+	optedOut := set && noColor != ""
+	wantsColor := !optedOut && kind != "dumb"
+	return IsTerminal(stream) && wantsColor
 }

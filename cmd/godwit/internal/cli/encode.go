@@ -5,11 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"unicode"
 
 	"go.yaml.in/yaml/v4"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
+
+	"godwit/transfer/chars"
 )
 
 // encode marshals m as JSON. Fields with default values are included so that scripts can rely on their presence.
@@ -63,7 +64,7 @@ func escapeHidden(doc []byte) []byte {
 // isTerminalControl reports whether r is a terminal control character. Newlines are excluded because they are part of
 // the document's formatting.
 func isTerminalControl(r rune) bool {
-	return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
+	return r != '\n' && chars.Unprintable(r)
 }
 
 // asYAML converts JSON to YAML and keeps the order of the fields. JSON is already valid YAML, so

@@ -14,7 +14,8 @@ import (
 // FlagError returns the error for flags that cannot be parsed.
 func (a *App) FlagError(cmd *cobra.Command, err error) error {
 	a.Command = cmd
-	isGroup := !cmd.HasParent() || (cmd.HasSubCommands() && cmd.Use == cmd.Name())
+	onlyHasSubcommands := cmd.HasSubCommands() && cmd.Use == cmd.Name()
+	isGroup := !cmd.HasParent() || onlyHasSubcommands
 	if args := cmd.Flags().Args(); isGroup && len(args) > 0 {
 		return a.UnknownCommand(cmd, args[0], args[1:]...)
 	}

@@ -28,7 +28,8 @@ func printable(s string, terminal bool) string {
 	var b strings.Builder
 	inFlag := false
 	for _, r := range s {
-		inFlag = r == blackFlag || (inFlag && isTag(r))
+		continuesFlag := inFlag && isTag(r)
+		inFlag = r == blackFlag || continuesFlag
 		kept := terminal && (inFlag || isJoiner(r) || isEmoji(r))
 		if hidden(r) && !kept {
 			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))

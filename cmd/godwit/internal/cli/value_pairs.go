@@ -60,7 +60,8 @@ func ParseNotifications(lines []string) ([]*pb.Notification, error) {
 		success, failed, _ := strings.Cut(texts, "|")
 		success = strings.TrimSpace(success)
 		failed = strings.TrimSpace(failed)
-		if !found || channel == "" || (success == "" && failed == "") {
+		hasMessage := success != "" || failed != ""
+		if !found || channel == "" || !hasMessage {
 			return nil, Usagef("invalid notification %q: expected 'CHANNEL:SUCCESS|FAILURE' with at least one message", line)
 		}
 		out = append(out, &pb.Notification{Channel: strings.TrimSpace(channel), Success: success, Failure: failed})

@@ -216,7 +216,9 @@ func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 	}
 	// Leave checking the source to the node in two cases: when there are several files, so that each one fails
 	// independently, and when an earlier, interrupted move may already have removed the source.
-	nodeChecks := (several || (c.moves && err != nil)) && !c.sync.GetDryRun()
+	mayBeMoved := c.moves && err != nil
+	mayLackSource := several || mayBeMoved
+	nodeChecks := mayLackSource && !c.sync.GetDryRun()
 	url, err := sourceURL(from.URL(), c.local() && !nodeChecks)
 	f.from = from.at(url)
 	if from.remote == "" {

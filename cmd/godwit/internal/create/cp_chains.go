@@ -30,7 +30,8 @@ func (sf *sourceFinder) checkChains(ctx context.Context, s *session.Session, all
 	for _, f := range all {
 		to := destinationLocation(f)
 		others := readers[to.nameOnServer()]
-		if to.mayHaveLinks() && (len(others) > 1 || (len(others) == 1 && others[0] != f)) {
+		readByOther := len(others) > 1 || (len(others) == 1 && others[0] != f)
+		if to.mayHaveLinks() && readByOther {
 			suspects[to.nameOnServer()] = true
 		}
 	}
@@ -102,7 +103,8 @@ func (at location) folder() location {
 
 func (at location) mayHaveLinks() bool {
 	scheme := place.SchemeOf(at.url)
-	return scheme.IsLocal() || (scheme.ServesFiles() && !scheme.OverHTTP())
+	mayShowLinks := scheme.ServesFiles() && !scheme.OverHTTP()
+	return scheme.IsLocal() || mayShowLinks
 }
 
 // nameOnServer returns the URL with its folders removed: the scheme, host and base name.

@@ -31,7 +31,9 @@ func (c *copyCommand) folderSteps(ctx context.Context, s *session.Session, all *
 		steps = append(steps, func() error {
 			for _, next := range all.folders[len(started):] {
 				mayStartEarly := isPlainCopy && i > 0 && !hasOwnLimits(next) // the first creates DST, and tests the login
-				if ahead := len(started) - i; ahead == foldersAtATime || (ahead > 0 && !mayStartEarly) {
+				ahead := len(started) - i
+				mustWait := ahead > 0 && !mayStartEarly
+				if ahead == foldersAtATime || mustWait {
 					break
 				}
 				started = append(started, c.startFolder(ctx, s, next))

@@ -62,11 +62,13 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	if err := sf.safeguard.checkMoveUnambiguous(ctx, arg, from, all.to); err != nil {
 		return err
 	}
-	if url, ok := sf.wildcards.interruptedMove(from.Scheme(), from.URL()); ok && (all.several || all.to.IsFolder()) {
+	intoFolder := all.several || all.to.IsFolder()
+	if url, ok := sf.wildcards.interruptedMove(from.Scheme(), from.URL()); ok && intoFolder {
 		from = from.at(url) // the shell expanded a wildcard
 	}
 	w := sf.locator.wildcardOf(arg)
-	if from.isStream() || (w == nil && !sf.recursive) {
+	namesOneFile := w == nil && !sf.recursive
+	if from.isStream() || namesOneFile {
 		all.files = append(all.files, &file{operands: &operands{from: from, to: all.to}})
 		return nil
 	}

@@ -35,7 +35,7 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 		return all, nil
 	case err != nil:
 		return nil, err
-	case len(all) == 1 && dl.input == "" && all[0].failed():
+	case dl.isSingle(all) && all[0].failed():
 		return nil, all[0].note().Err
 	}
 	if err := dl.requireChecksumFile(ctx, s, all); err != nil {
@@ -49,11 +49,14 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 	return all, nil
 }
 
+// isSingle reports whether the command downloads one file that does not come from a list.
+func (dl *downloader) isSingle(all []*file) bool { return len(all) == 1 && dl.input == "" }
+
 // nameAll asks the servers for the names of the downloads that have none yet. If a lookup fails, the download is marked
 // as failed. Lookups on a slow host continue in the background while other downloads start, unless the command needs
 // all names up front.
 func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) error {
-	if len(all) == 1 && dl.input == "" && dl.mayNameLater(all[0]) {
+	if dl.isSingle(all) && dl.mayNameLater(all[0]) {
 		return dl.nameNowOrLater(ctx, s, all[0])
 	}
 	byHost := map[string][]*file{}
@@ -176,7 +179,8 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 		case a.Name != "":
 			f.note().Err = dl.setName(f.request, a.Name)
 		}
-		f.request.AutoName = (a.Name != "" || place.Nameless(f.request.Source)) && !dl.replacesAnyFile()
+		namedByServer := a.Name != "" || place.Nameless(f.request.Source)
+		f.request.AutoName = namedByServer && !dl.replacesAnyFile()
 		f.nameless = f.failed()
 	}
 }

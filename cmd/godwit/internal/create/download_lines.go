@@ -49,7 +49,8 @@ func (dl *downloader) rejectText(line int, text string, err error) {
 // checkRejected returns an error if there are invalid entries, unless --skip-invalid applies.
 func (dl *downloader) checkRejected() error {
 	all := dl.rejected
-	if len(all) == 0 || (dl.skipInvalid && dl.input != "") {
+	skipsLines := dl.skipInvalid && dl.input != ""
+	if len(all) == 0 || skipsLines {
 		return nil
 	}
 	slices.SortStableFunc(all, byLine)
@@ -69,7 +70,8 @@ func (dl *downloader) checkRejected() error {
 // lineRequests returns the requests for the input file's valid and rejected entries, in line order.
 func (dl *downloader) lineRequests(all []*file) []*submit.Request {
 	for _, f := range all {
-		if dl.FailedFile != "" && (f.extras != nil || f.askedName) {
+		needsText := f.extras != nil || f.askedName
+		if dl.FailedFile != "" && needsText {
 			f.note().Text = manifest.Format(f.savedEntry())
 		}
 		f.request.Line = f.line

@@ -69,5 +69,8 @@ func (dl *downloader) packedRequest(f *file) (r *submit.Request, err error) {
 func hasCanonicalURLs(f *file) bool {
 	source, badSource := place.ParseSource(f.from.URL(), "source")
 	destination, badDestination := place.ParseStored(f.to.URL(), "destination")
-	return badSource == nil && badDestination == nil && source.URL() == f.from.URL() && destination.URL() == f.to.URL()
+	if badSource != nil || badDestination != nil {
+		return false
+	}
+	return source.URL() == f.from.URL() && destination.URL() == f.to.URL()
 }

@@ -81,7 +81,8 @@ func (inv *invocation) addFlags(k kind, cmd *cobra.Command) {
 				cli.SetScope(inv.flagSet, f.name, cli.ForFiles)
 			}
 			names = append(names, f.name)
-			if f.common&k != 0 || (k == setCmd && f.common&createCmd != 0) {
+			inherited := k == setCmd && f.common&createCmd != 0
+			if f.common&k != 0 || inherited {
 				layout.Common = append(layout.Common, f.name)
 			}
 		}
@@ -304,10 +305,15 @@ func (inv *invocation) checkS3Server(at *pb.Endpoint) error {
 // resolveIfExists applies --if-newer to --if-exists.
 func (inv *invocation) resolveIfExists() error {
 	switch {
-	case inv.OnlyNewer && inv.ifExists != "" && inv.ifExists != "overwrite":
+	case inv.OnlyNewer && inv.choseNotToOverwrite():
 		return cli.Usagef("--if-newer cannot be used with --if-exists %s", inv.ifExists)
 	case inv.OnlyNewer:
 		inv.ifExists = "overwrite"
 	}
 	return nil
+}
+
+// choseNotToOverwrite reports whether --if-exists names a policy other than overwrite.
+func (inv *invocation) choseNotToOverwrite() bool {
+	return inv.ifExists != "" && inv.ifExists != "overwrite"
 }

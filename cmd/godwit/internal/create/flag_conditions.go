@@ -166,7 +166,8 @@ var (
 	waitsForServer = condition{
 		holds: func(u use) bool {
 			inBucket := place.Where(place.Scheme.HasBuckets)
-			listsBucket := u.folder && (inBucket(u.GetSource().GetUrl()) || inBucket(u.GetDestination().GetUrl()))
+			usesBucket := inBucket(u.GetSource().GetUrl()) || inBucket(u.GetDestination().GetUrl())
+			listsBucket := u.folder && usesBucket
 			return listsBucket || notInStore.holds(u)
 		},
 		otherwise: notInStore.otherwise,
@@ -253,7 +254,9 @@ func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
 func (u use) uses(has func(place.Scheme) bool) bool {
 	matches := place.Where(has)
 	if u.uploads() {
-		return u.sendsTo(has) || (place.SchemeOf(u.GetSource().GetUrl()).HasHost() && matches(u.GetSource().GetUrl()))
+		source := u.GetSource().GetUrl()
+		readsFromServer := place.SchemeOf(source).HasHost() && matches(source)
+		return u.sendsTo(has) || readsFromServer
 	}
 	return matches(u.GetSource().GetUrl()) || slices.ContainsFunc(u.GetMirrors(), func(m *pb.Endpoint) bool { return matches(m.GetUrl()) })
 }

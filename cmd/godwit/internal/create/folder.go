@@ -42,7 +42,7 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	switch {
 	case b.sync.GetIgnoreErrors() && b.delete == "":
 		return nil, cli.Usagef("--ignore-errors requires --delete; a sync continues after file errors by default")
-	case b.sync.GetUpdate() && b.ifExists != "" && b.ifExists != "overwrite":
+	case b.sync.GetUpdate() && b.choseNotToOverwrite():
 		return nil, cli.Usagef("--update cannot be used with --if-exists %s", b.ifExists)
 	case (b.sync.GetRemoveSource() || b.archiveDir != "") && b.delete != "":
 		return nil, cli.Usagef("--remove-source and --archive-dir cannot be used with --delete: the next run would delete the copies")

@@ -233,6 +233,7 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	namesOutput := c.out.Path != "" || c.stdout.chosen
 	describesFile := len(c.downloader.checksum) > 0 || len(c.mirrors) > 0
 	forOne := c.transfer.GetId() != "" || namesOutput || describesFile
+	needsFolder := len(args) > 1 || c.forceDirectories
 	switch {
 	case len(args) == 0:
 		return nil, cli.Usagef("missing argument: godwit get URL... [DEST]")
@@ -240,17 +241,18 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		return nil, cli.Usagef("--id, --out, --checksum and --mirror require a single URL, got %d", len(args))
 	case c.forceDirectories && namesOutput:
 		return nil, cli.Usagef("--force-directories requires the destination to be a folder")
-	case (len(args) > 1 || c.forceDirectories) && dest != "" && !strings.HasSuffix(dest, "/"):
+	case needsFolder && dest != "" && !strings.HasSuffix(dest, "/"):
 		dest += "/"
 	}
 	var entries []manifest.Entry
 	for i, arg := range args {
 		meantAsDest := i > 0 && i == len(args)-1 && dest == "" && c.places.Names(typed[i])
+		hasFolders := place.SchemeOf(arg).HasBuckets() || place.SchemeOf(arg).ServesFiles()
 		switch {
 		case isLocalMetalink(arg):
 		case meantAsDest && place.SchemeOf(arg).ServesFiles() && place.NamesFolder(arg):
 			return nil, cli.Usagef("cannot download to server folder %s; use godwit cp to copy a file there", typed[i])
-		case (place.SchemeOf(arg).HasBuckets() || place.SchemeOf(arg).ServesFiles()) && place.NamesFolder(arg):
+		case hasFolders && place.NamesFolder(arg):
 			return nil, cli.Usagef("%s is a folder%s; specify a file in it, or use get -r to download the whole folder", place.RedactLocation(arg), place.WhyFolder(arg))
 		case i > 0 && !isSource(arg):
 			return nil, cli.Usagef("%q is not a URL; the destination must be the last argument", arg)

@@ -40,7 +40,8 @@ func (c *getCommand) withCookies(run func() error) error {
 // track the requested file in its session.
 func (c *getCommand) carryCookies(want *pb.Transfer) bool {
 	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return place.Header{Name: h.GetName()}.IsAuthorization() })
-	if hasLogin || (want.GetMethod() != "" && want.GetMethod() != http.MethodGet) {
+	isGET := want.GetMethod() == "" || want.GetMethod() == http.MethodGet
+	if hasLogin || !isGET {
 		return false
 	}
 	headers, added := c.Target.Cookies.AddReceived(want.GetHeaders(), want.GetSource().GetUrl())

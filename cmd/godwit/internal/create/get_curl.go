@@ -64,7 +64,7 @@ func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
 			c.headers = append(c.headers, "Content-Type: application/x-www-form-urlencoded")
 		}
 	}
-	if method := c.transfer.GetMethod(); method == "" || method == http.MethodGet || method == http.MethodPost {
+	if slices.Contains([]string{"", http.MethodGet, http.MethodPost}, c.transfer.GetMethod()) {
 		c.headers = slices.DeleteFunc(c.headers, concernsCache)
 	}
 	return args, nil

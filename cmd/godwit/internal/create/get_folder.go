@@ -15,7 +15,8 @@ import (
 
 // isOneFolder reports whether the arguments have the form URL [DIR].
 func isOneFolder(args []string) bool {
-	return len(args) == 1 || (len(args) == 2 && !place.SchemeOf(args[1]).HasHost())
+	hasLocalDestination := len(args) == 2 && !place.SchemeOf(args[1]).HasHost()
+	return len(args) == 1 || hasLocalDestination
 }
 
 // getFolder executes get -r.

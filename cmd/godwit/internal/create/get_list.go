@@ -110,7 +110,9 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	all, err := r.listRequests(pages, func(e *manifest.Entry, _ bool) error {
 		// Entries must be server URLs, so that a downloaded list cannot read local files. As an exception, a list
 		// fetched from a named remote may refer to files on that remote.
-		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).OverNetwork() && (!short || name != input.remote) {
+		name, _, short := remote.Cut(e.URL)
+		onListRemote := short && name == input.remote
+		if !place.SchemeOf(e.URL).OverNetwork() && !onListRemote {
 			return cli.Usagef("list entry is not a server URL; use --base for relative URLs")
 		}
 		if e.Dest != "" || e.Dir != "" {
@@ -228,7 +230,8 @@ func isPipe(name string) bool {
 // destinationOf joins an entry's folder and name. The entry's own folder takes precedence over folder.
 func destinationOf(e manifest.Entry, folder string) string {
 	folder = cmp.Or(e.Dir, folder)
-	if folder == "" || strings.Contains(e.Dest, "://") || strings.HasPrefix(e.Dest, "/") {
+	isAbsolute := strings.Contains(e.Dest, "://") || strings.HasPrefix(e.Dest, "/")
+	if folder == "" || isAbsolute {
 		return e.Dest
 	}
 	if folder = strings.TrimSuffix(folder, "/") + "/"; place.SchemeOf(folder).Known() {
@@ -307,7 +310,8 @@ func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *f
 	}
 	// Ignore --force-directories if the list entry specifies a folder. A list written by --save-failed already includes
 	// the folder derived from the URL, which must not be added twice.
-	if r.forceDirectories && lacksName(e) && (e.Dest == "" || r.input == "") {
+	listsFolder := e.Dest != "" && r.input != ""
+	if r.forceDirectories && lacksName(e) && !listsFolder {
 		f.entry.Dest = destinationOf(manifest.Entry{Dest: pathOfURL(f.from.Place, r.base)}, e.Dest)
 	}
 	dest := f.entry.Dest

@@ -118,7 +118,9 @@ func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manife
 		return nil, err
 	}
 	files := list.Entries
-	if len(files) > 1 && (r.transfer.GetId() != "" || len(r.downloader.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0) {
+	describesFile := len(r.downloader.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0
+	forOne := r.transfer.GetId() != "" || describesFile
+	if len(files) > 1 && forOne {
 		return nil, cli.Usagef("cannot set an ID, checksum, size or mirror for a Metalink that lists %d files; use --checksum-file to verify multiple files", len(files))
 	}
 	own := slices.DeleteFunc(slices.Clone(outer.Mirrors), isMetalink)

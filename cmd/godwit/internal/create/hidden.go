@@ -24,8 +24,11 @@ func (r *removal) excusesFolder(t *removalTarget, entry *pb.Entry) bool {
 	}
 	m := t.request.GetFilter()
 	selection := filter.Filter{Include: m.GetInclude(), Exclude: m.GetExclude(), Files: m.GetFiles()}.Compile()
-	hasLimits := m.GetMinSize() > 0 || m.GetMaxSize() > 0 || m.GetMinAge() != nil || m.GetMaxAge() != nil
-	if e.GetCode() != string(errcode.ListHidden) || (!hasLimits && selection.SelectsDotFiles(folder)) {
+	limitsSize := m.GetMinSize() > 0 || m.GetMaxSize() > 0
+	limitsAge := m.GetMinAge() != nil || m.GetMaxAge() != nil
+	hasLimits := limitsSize || limitsAge
+	selectsHidden := !hasLimits && selection.SelectsDotFiles(folder)
+	if e.GetCode() != string(errcode.ListHidden) || selectsHidden {
 		return false
 	}
 	if t.excused == "" {

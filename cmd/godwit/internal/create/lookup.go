@@ -2,6 +2,7 @@ package create
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -41,7 +42,7 @@ func probe(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest) 
 // characters instead of reporting them as missing.
 func isNoName(err error) bool {
 	code := errcode.Code(client.CodeOf(err))
-	return code == errcode.SourceMissing || code == errcode.Status || code == errcode.Bucket
+	return slices.Contains([]errcode.Code{errcode.SourceMissing, errcode.Status, errcode.Bucket}, code)
 }
 
 // endpointIn returns the endpoint of a path in a folder.

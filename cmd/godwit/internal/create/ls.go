@@ -135,7 +135,7 @@ func (c *lsCommand) listWildcard(ctx context.Context, s *session.Session, req *p
 	}
 	filter := w.Filter(req.GetRecursive()).Compile()
 	withFolders := w.Filter(true).Compile()
-	req.Recursive = req.GetRecursive() || strings.Contains(strings.TrimSuffix(w.Name, "/"), "/") || strings.Contains(w.Name, "**")
+	req.Recursive = req.GetRecursive() || w.SpansFolders()
 	return func(yield func(*pb.Entry, error) bool) {
 		matched := req.GetAfter() != ""
 		for entry, err := range s.Entries(ctx, req) {

@@ -124,7 +124,9 @@ func (l *locator) locateFolder(arg, name string) (operand, error) {
 // file has that name. Otherwise it returns arg unchanged.
 func (l *locator) expandHost(arg string) string {
 	host, path, ok := strings.Cut(arg, ":")
-	if !ok || host == "" || strings.ContainsAny(host, "/@ ") || strings.HasPrefix(path, "//") {
+	isHostName := host != "" && !strings.ContainsAny(host, "/@ ")
+	isSCPStyle := ok && !strings.HasPrefix(path, "//")
+	if !isSCPStyle || !isHostName {
 		return arg
 	}
 	if port, _, _ := strings.Cut(path, "/"); port != "" && strings.Trim(port, "0123456789") == "" {

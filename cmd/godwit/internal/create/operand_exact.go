@@ -53,5 +53,7 @@ func exactPathURL(path string) (string, error) {
 // endsInDots reports whether the last element of path is "." or "..".
 func endsInDots(path string) bool {
 	name := filepath.Base(path)
-	return path != "" && (name == "." || name == "..")
+	return path != "" && isDots(name)
 }
+
+func isDots(name string) bool { return name == "." || name == ".." }

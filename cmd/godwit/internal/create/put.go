@@ -119,6 +119,7 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 	default:
 		found, err = unlessStopped(c.checks.ctx, c.uploadSources, sources)
 		forOne := c.transfer.GetId()+c.checksumText+c.upload.GetIdempotencyKey()+c.presigned != ""
+		needsOneFile := forOne || slices.Contains(sources, standardStream)
 		switch {
 		case err != nil:
 			return nil, err
@@ -126,7 +127,7 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 			return nil, cmp.Or(c.reportOutsideLinks(), cli.Usagef("no files to upload"))
 		case !to.IsFolder():
 			return nil, cli.Usagef("URL must be a folder (end it with a slash) when uploading multiple files")
-		case len(found) > 1 && (forOne || slices.Contains(sources, standardStream)):
+		case len(found) > 1 && needsOneFile:
 			return nil, cli.Usagef("--id, --checksum, --idempotency-key, --presigned "+
 				"and standard input require a single file, got %d", len(found))
 		}
@@ -166,12 +167,13 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 func (c *putCommand) splitArgs(args []string) (sources []string, url string, err error) {
 	form := len(c.form) > 0
 	last := len(args) - 1
+	hasSource := last > 0 || c.input != ""
 	switch {
-	case form && (last > 0 || c.input != ""):
+	case form && hasSource:
 		return nil, "", cli.Usagef("SRC cannot be used with --form: godwit put --form … URL")
 	case form && last < 0:
 		return nil, "", cli.Usagef("missing argument: godwit put --form … URL")
-	case last < 0, !form && last == 0 && c.input == "":
+	case last < 0, !form && !hasSource:
 		return nil, "", cli.Usagef("missing argument: godwit put SRC... URL")
 	case c.related && !form:
 		return nil, "", cli.Usagef("--form-related requires --form")

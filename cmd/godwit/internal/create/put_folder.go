@@ -76,7 +76,8 @@ func (f *uploadFolder) walk(dir string, parents []string) error {
 // runs a sync of only those folders.
 func (f *uploadFolder) copyEmpty(ctx context.Context, s *session.Session, to operand) error {
 	hasFolders := to.Scheme().Lists && to.Scheme().Removes && !to.Scheme().HasBuckets()
-	unwanted := f.sync.GetDryRun() || (f.emptyDirsOption() != nil && !f.emptyDirs)
+	declined := f.emptyDirsOption() != nil && !f.emptyDirs
+	unwanted := f.sync.GetDryRun() || declined
 	if len(f.empty) == 0 || !hasFolders || unwanted {
 		return nil
 	}

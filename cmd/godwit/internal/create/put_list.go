@@ -85,7 +85,9 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(at))}}, nil
 	}
 	below := s.name
-	if base := filepath.Base(at); below == "" && !strings.HasSuffix(at, "/") && base != "." && base != ".." {
+	base := filepath.Base(at)
+	keepsFolderName := !strings.HasSuffix(at, "/") && !isDots(base)
+	if below == "" && keepsFolderName {
 		below = base
 	}
 	dataFolder, err := c.Target.UsableFolder(c.App)

@@ -149,8 +149,10 @@ func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets 
 			Connections: c.transfer.GetConnections(),
 		}, c.checkS3Server(listing.GetPlace())
 	}
+	isZeroSize := c.flagSet.Changed("max-size") && c.maxSize == 0
+	isZeroAge := c.flagSet.Changed("max-age") && c.maxAge == 0
 	switch {
-	case c.flagSet.Changed("max-size") && c.maxSize == 0, c.flagSet.Changed("max-age") && c.maxAge == 0:
+	case isZeroSize, isZeroAge:
 		return nil, cli.Usagef("--max-size and --max-age must be greater than 0") // 0 would select everything
 	case len(c.filesFrom) > 0 && len(args) > 1:
 		return nil, cli.Usagef("--files-from requires a single folder; specify only one PLACE")
@@ -256,7 +258,8 @@ func (r *removal) planTarget(ctx context.Context, t *removalTarget, show bool) e
 		r.warnOfFolders(ctx, t, "")
 	}
 	unfiltered := proto.Size(t.request.GetFilter()) == 0
-	if err == nil && t.entries == 0 && r.failures == failures && unfiltered {
+	foundNothing := t.entries == 0 && r.failures == failures
+	if err == nil && foundNothing && unfiltered {
 		t.request.Place = literal
 		return errNoMatch
 	}
@@ -348,7 +351,8 @@ func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error
 // report counts entries and prints their errors. If show is set, it also lists the successful entries. The removal
 // continues even if the reader closes the pipe.
 func (r *removal) report(t *removalTarget, entries []*pb.Entry, verb string, totals *pb.EntryTotals, show bool) error {
-	show = show && (!r.Quiet.Quiet || r.Verbose || totals == &r.planned)
+	isListed := r.ListsFiles() || totals == &r.planned
+	show = show && isListed
 	stream := r.App.Stream
 	if !show { // opening a stream costs more than removing a local file
 		stream = func(produce func(func(string) error) error) error { return produce(nil) }
@@ -387,7 +391,9 @@ func (r *removal) finish(verb string, totals *pb.EntryTotals) error {
 	if r.failures > 0 {
 		return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d failed; %s", r.failures, summary)}
 	}
-	if !r.App.Structured() && !r.Quiet.Quiet && (r.recursive || totals.GetFiles() != 1) {
+	isOneFile := !r.recursive && totals.GetFiles() == 1
+	isSilent := r.App.Structured() || r.Quiet.Quiet
+	if !isSilent && !isOneFile {
 		fmt.Fprintln(r.App.Stderr, summary)
 	}
 	return nil

@@ -62,8 +62,9 @@ func leavesWebFolder(at place.Place, folder string) bool {
 func (t *removalTarget) file() (place.Place, bool) {
 	at, invalid := place.Parse(t.request.GetPlace().GetUrl(), "")
 	selects := t.wildcard != nil || proto.Size(t.request.GetFilter()) > 0
-	mayBeFolder := at.IsFolder() || (t.request.GetRecursive() && at.Scheme().HasBuckets()) // beside an object of that name
-	isPlain := invalid == nil && cli.Printable(at.Path()) == at.Path()                     // other arguments are printed unlike entries
+	mayBePrefix := t.request.GetRecursive() && at.Scheme().HasBuckets() // beside an object of that name
+	mayBeFolder := at.IsFolder() || mayBePrefix
+	isPlain := invalid == nil && cli.Printable(at.Path()) == at.Path() // other arguments are printed unlike entries
 	return at, isPlain && !selects && !mayBeFolder
 }
 

@@ -68,10 +68,13 @@ func checkNoTime(destinations ...string) error {
 // checkNotExpanded rejects an rm or mv command if the shell appears to have expanded an unquoted --include or --exclude
 // pattern. The pattern's second match would then be treated as a positional argument.
 func (g *safeguard) checkNotExpanded(args []string) error {
-	hasSpare := (g.removes && len(args) > 1) || (g.moves && len(args) > 2)
+	removesSeveral := g.removes && len(args) > 1
+	movesSeveral := g.moves && len(args) > 2
+	hasSpare := removesSeveral || movesSeveral
 	for typed := g.App.Args; hasSpare && len(typed) > 2; typed = typed[1:] {
 		flag := typed[0]
-		if (flag == "--include" || flag == "--exclude") && slices.Contains(args, typed[2]) && matchOnePattern(typed[1], typed[2]) {
+		takesPattern := flag == "--include" || flag == "--exclude"
+		if takesPattern && slices.Contains(args, typed[2]) && matchOnePattern(typed[1], typed[2]) {
 			return cli.WithAdvice(
 				cli.Usagef("%s %s is followed by %s: the shell may have expanded the pattern", flag, cli.ShownPath(typed[1]), cli.ShownPath(typed[2])),
 				"Quote the pattern. If the second name is a source or destination, use "+flag+"=PATTERN.")
@@ -188,8 +191,7 @@ func (g *safeguard) findsURL(ctx context.Context, url string, server *pb.Endpoin
 	}
 	at.Url = w.Folder
 	matches := w.Filter(true).Compile()
-	deep := strings.Contains(strings.TrimSuffix(w.Name, "/"), "/") || strings.Contains(w.Name, "**")
-	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: at, Recursive: deep}) {
+	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: at, Recursive: w.SpansFolders()}) {
 		if err != nil {
 			return false, ignoreNotFound(err)
 		}

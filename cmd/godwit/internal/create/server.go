@@ -225,7 +225,8 @@ func (c *connector) bucketNetwork(ends ...*pb.Endpoint) *pb.Network {
 func proxyReachesS3(onService bool, ends ...*pb.Endpoint) bool {
 	inS3 := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).S3 }
 	inRemote := func(at *pb.Endpoint) bool { return at.GetRemote() != "" }
-	return slices.ContainsFunc(ends, inS3) && (!onService || !slices.ContainsFunc(ends, inRemote))
+	usesServiceRemote := onService && slices.ContainsFunc(ends, inRemote)
+	return slices.ContainsFunc(ends, inS3) && !usesServiceRemote
 }
 
 // connectBuckets adds the network settings for bucket endpoints. If the other endpoint is a server, its settings must
@@ -290,7 +291,8 @@ func (c *connector) dropCredentials(t *pb.Transfer, original string) {
 // connectEnds adds headers, credentials and network settings for both endpoints.
 func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
 	err := c.connectServers(t, r, f)
-	if err == nil && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
+	usesBucket := f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()
+	if err == nil && usesBucket {
 		c.connectBuckets(t, f)
 	}
 	return err
@@ -300,7 +302,8 @@ func (c *connector) connectServers(t *pb.Transfer, r route, f *file) error {
 	fromServer := f.from.Scheme().HasHost()
 	toServer := f.to.Scheme().HasHost()
 	twoServers := fromServer && toServer
-	if twoServers && (c.both.user != "" || len(c.headers) > 0) {
+	hasSharedLogin := c.both.user != "" || len(c.headers) > 0
+	if twoServers && hasSharedLogin {
 		return cli.Usagef("--user and --header are ambiguous when copying between two servers; " +
 			"use --source-user, --dest-user, --source-header or --dest-header")
 	}

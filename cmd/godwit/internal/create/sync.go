@@ -132,7 +132,8 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 }
 
 func (c *syncCommand) checkSchedule() error {
-	if c.local() && (c.every != 0 || c.cron != "") {
+	scheduled := c.every != 0 || c.cron != ""
+	if scheduled && c.local() {
 		return cli.WithAdvice(cli.Usagef("--every and --cron require --server"),
 			"To schedule runs without a server, use cron or a systemd timer.")
 	}
@@ -141,7 +142,8 @@ func (c *syncCommand) checkSchedule() error {
 
 // warnOfDropped warns about settings of the old sync that are missing from the sync that replaces it. old may be nil.
 func (c *syncCommand) warnOfDropped(ctx context.Context, s *session.Session, old *pb.Sync) {
-	if old == nil || (old.GetDryRun() && !old.GetOnlyDryRuns()) { // a dry run stores no settings
+	isDryRunOfRealSync := old.GetDryRun() && !old.GetOnlyDryRuns() // a dry run stores no settings
+	if old == nil || isDryRunOfRealSync {
 		return
 	}
 	now, err := s.Sync(ctx, old.GetName())

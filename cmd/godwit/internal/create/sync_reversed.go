@@ -19,7 +19,8 @@ import (
 func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	overwritesByDefault := !c.removesSource() && !c.sync.GetOutbox()
 	overwrites := c.ifExists == "overwrite" || (c.ifExists == "" && overwritesByDefault)
-	if want.GetDryRun() || want.GetUpdate() || !overwrites {
+	mayReplaceNewer := overwrites && !want.GetUpdate()
+	if want.GetDryRun() || !mayReplaceNewer {
 		return nil
 	}
 	known := reverseOf(ctx, s, want)
@@ -50,7 +51,8 @@ func reverseOf(ctx context.Context, s *session.Session, want *pb.Sync) string {
 		}
 		ends := [2]string{folderOf(m.GetTemplate().GetSource()), folderOf(m.GetTemplate().GetDestination())}
 		between := ends == [2]string{from, to} || ends == [2]string{to, from}
-		if between && !m.GetOnlyDryRuns() && (first == nil || m.GetCreateTime().AsTime().Before(first.GetCreateTime().AsTime())) {
+		isOldest := first == nil || m.GetCreateTime().AsTime().Before(first.GetCreateTime().AsTime())
+		if between && isOldest && !m.GetOnlyDryRuns() {
 			first = m
 		}
 	}

@@ -79,7 +79,9 @@ func (c *syncCommand) newValues(ctx context.Context, old *pb.Sync) (*pb.Sync, er
 	if err := cmp.Or(c.checkSide(&c.source, from), c.checkSide(&c.destination, to)); err != nil {
 		return nil, err
 	}
-	if (c.isTyped("user") || c.isTyped("header")) && !from.Scheme().HasHost() && !to.Scheme().HasHost() {
+	setsLogin := c.isTyped("user") || c.isTyped("header")
+	usesServer := from.Scheme().HasHost() || to.Scheme().HasHost()
+	if setsLogin && !usesServer {
 		return nil, cli.Usagef("--user and --header require a source or destination on a server")
 	}
 	m, err := c.syncs.settings()

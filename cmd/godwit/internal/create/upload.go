@@ -70,7 +70,8 @@ func (u *uploader) complete(t *pb.Transfer, f *file) (err error) {
 			return err
 		}
 	}
-	if f.to.Scheme().HasBuckets() || (f.to.Scheme().IsLocal() && f.to.remote != "") {
+	toLocalRemote := f.to.Scheme().IsLocal() && f.to.remote != ""
+	if f.to.Scheme().HasBuckets() || toLocalRemote {
 		return downloadToStore(t, f)
 	}
 	name := f.nameInFolder
@@ -143,7 +144,9 @@ func readPresigned(file string) (*pb.Presigned, error) {
 // adviseLocalFile adds a hint about uploading local files if the godwit server rejected the source path.
 func (u *uploader) adviseLocalFile(from operand, err error) error {
 	code := errcode.Code(client.CodeOf(err))
-	if u.local() || from.Scheme().HasHost() || (code != errcode.PathDenied && code != errcode.SourceMissing) {
+	unreadable := code == errcode.PathDenied || code == errcode.SourceMissing
+	readsOnService := !u.local() && !from.Scheme().HasHost()
+	if !readsOnService || !unreadable {
 		return err
 	}
 	return cli.WithAdvice(err, "With --server, SRC is a path on the server. "+

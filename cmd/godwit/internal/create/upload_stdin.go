@@ -69,7 +69,7 @@ func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer
 	url, size, err := s.Spool(ctx, k)
 	k.clearLine()
 	if err != nil {
-		if cli.StoppedWaiting(err) && !u.Quiet.Quiet && u.App.Format != cli.JSON {
+		if cli.StoppedWaiting(err) && u.Quiet.ShowsHints(u.App) {
 			fmt.Fprintln(u.App.Stderr, "Interrupted while reading standard input. Nothing was uploaded.")
 		}
 		if cli.Describe(err).GetCode() == string(errcode.StoreFull) {

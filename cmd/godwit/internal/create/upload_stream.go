@@ -54,7 +54,7 @@ func (s *startReader) Read(p []byte) (int, error) {
 
 // stream uploads the spooled source of t, followed by rest.
 func (u *uploader) stream(ctx context.Context, s *session.Session, t *pb.Transfer, rest io.Reader, lock *session.PipeLock) (err error) {
-	if !u.Quiet.Quiet && u.App.Format != cli.JSON {
+	if u.Quiet.ShowsHints(u.App) {
 		fmt.Fprintln(u.App.Stderr, "Streaming the rest of the input to save disk space. This upload cannot be resumed.")
 	}
 	setGCPercent(streamGCPercent)

@@ -32,7 +32,8 @@ func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesReque
 	if err != nil {
 		return nil, err
 	}
-	return m.requests.listing(from, to, m.recursive || strings.Contains(w.Name, "/") || strings.Contains(w.Name, "**"))
+	isDeep := strings.Contains(w.Name, "/") || strings.Contains(w.Name, "**")
+	return m.requests.listing(from, to, m.recursive || isDeep)
 }
 
 // expands reports whether w should be treated as a pattern: no entry has that literal name and at least one file
@@ -91,13 +92,16 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 	scheme := place.SchemeOf(listing.GetPlace().GetUrl())
 	selection := w.Filter(m.recursive).Compile()
 	matched := false
+	movesFiles := m.moves && !m.recursive
+	skipsLinks := m.kind == rmCmd || movesFiles
 	// On a file server, a non-recursive listing is read to its end, so that every symlink that stays gets a warning.
-	leavesLinks := m.links == "" && (m.kind == rmCmd || (m.moves && !m.recursive))
+	leavesLinks := m.links == "" && skipsLinks
 	toEnd := leavesLinks && !listing.GetRecursive() && scheme.ReadsUnchecked()
 	for entry, err := range m.candidates(ctx, s, listing) {
 		name := client.EntryPath(entry)
 		named := name == w.Name || strings.HasPrefix(name, literal+"/")
-		if err != nil || (named && !m.glob) {
+		isLiteral := named && !m.glob
+		if err != nil || isLiteral {
 			return false, err
 		}
 		switch {

@@ -175,7 +175,7 @@ func groupError(g *pb.CompletionGroup) error {
 
 // printNextSteps tells the user how to resume waiting after the command was interrupted.
 func (c *completionWaitCommand) printNextSteps(s *session.Session, id string, err error) {
-	if s.Embedded() || !cli.StoppedWaiting(err) || c.quiet.Quiet || c.a.Format == cli.JSON {
+	if s.Embedded() || !cli.StoppedWaiting(err) || !c.quiet.ShowsHints(c.a) {
 		return
 	}
 	again := c.a.CommandLine("completion", "wait", id)

@@ -118,7 +118,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRo
 	}
 	all, err := syncsWithFailures(ctx, s)
 	for _, m := range all {
-		rows = append(rows, inBackground.describe(syncStatus(a, m, now), isInterrupted(m)))
+		rows = append(rows, inBackground.describe(syncStatus(a, m, now), submit.IsInterrupted(m)))
 	}
 	return append(rows, troubled...), err
 }
@@ -313,7 +313,7 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 	switch {
 	case m.GetStatus() == pb.Sync_IDLE:
 		return status + ", has not run yet"
-	case isInterrupted(m):
+	case submit.IsInterrupted(m):
 		return status + " (interrupted), " + progress.SyncAmount(m.GetProgress())
 	case progress.AwaitsReturn(m):
 		return "waiting, " + progress.SyncAmount(m.GetProgress())
@@ -337,11 +337,6 @@ func silenceText(m *pb.Sync, now time.Time) string {
 		return "silent: no files received yet"
 	}
 	return "silent: no files received for " + cli.Age(m.GetArrivalTime(), now)
-}
-
-// isInterrupted reports whether a run is paused only because the command that started it exited.
-func isInterrupted(m *pb.Sync) bool {
-	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
 }
 
 // stateShows reports whether a sync's status line already explains why the sync needs attention, so that the cause need

@@ -91,8 +91,10 @@ func isPipe(t *pb.Transfer) bool {
 func mayHaveExpired(t *pb.Transfer) bool {
 	refusals := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN", "NOT_FOUND", "GONE"}
 	e := t.GetError()
-	refused := e.GetCode() == string(errcode.WebPage) || (e.GetCode() == string(errcode.Status) && slices.Contains(refusals, e.GetWebErrorStatus()))
-	return refused && t.GetDirection() == pb.Transfer_DOWNLOAD && (t.GetSource().GetQueryHidden() || t.GetProgress().GetBytesDone() > 0)
+	hasRefusalStatus := e.GetCode() == string(errcode.Status) && slices.Contains(refusals, e.GetWebErrorStatus())
+	refused := e.GetCode() == string(errcode.WebPage) || hasRefusalStatus
+	mayBeTimeLimited := t.GetSource().GetQueryHidden() || t.GetProgress().GetBytesDone() > 0
+	return refused && t.GetDirection() == pb.Transfer_DOWNLOAD && mayBeTimeLimited
 }
 
 // syncSteps returns the subcommands to suggest for a sync that needs attention.

@@ -42,7 +42,8 @@ func newSyncPause(a *cli.App) *cobra.Command {
 // runsOrIsScheduled reports whether a sync is running or has an active schedule.
 func runsOrIsScheduled(m *pb.Sync) bool {
 	scheduled := m.GetEvery() != nil || m.GetCron() != ""
-	return m.GetStatus() == pb.Sync_RUNNING || (scheduled && !m.GetPaused())
+	runsLater := scheduled && !m.GetPaused()
+	return m.GetStatus() == pb.Sync_RUNNING || runsLater
 }
 
 // noteActiveSyncs tells a user who paused all transfers that syncs continue.

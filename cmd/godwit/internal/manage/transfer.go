@@ -140,8 +140,10 @@ func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 				if v.action == pb.BulkTransfersRequest_PAUSE && selection.all && !selection.dryRun {
 					defer noteActiveSyncs(cmd.Context(), a, s)
 				}
-				switch here := v.runs != "" && s.Embedded(); {
-				case bulkRequest != nil && !(here && !selection.dryRun):
+				here := v.runs != "" && s.Embedded()
+				runsHere := here && !selection.dryRun
+				switch {
+				case bulkRequest != nil && !runsHere:
 					return changeInBulk(cmd.Context(), a, s, bulkRequest)
 				case bulkRequest != nil:
 					if ids, err = selectedTransfers(cmd.Context(), s, bulkRequest.GetFilter(), v.runs); err != nil || len(ids) == 0 {

@@ -124,7 +124,8 @@ func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.newestFirst && (f.sort != "" || f.reverse) {
+	sorts := f.sort != "" || f.reverse
+	if f.newestFirst && sorts {
 		return nil, cli.Usagef("--newest-first cannot be used with --sort; use --reverse instead")
 	}
 	if f.limit < 0 {

@@ -195,7 +195,7 @@ func (w *watchCommand) display(expected int) progress.Display {
 // printResult prints a summary line if exactly one transfer was watched and it completed, because the progress display
 // does not print one. A failure is reported as the command's error instead.
 func (w *watchCommand) printResult(last map[string]*pb.Transfer) {
-	if w.a.Format != cli.Table || w.quiet.Quiet || len(last) != 1 {
+	if !w.quiet.ShowsText(w.a) || len(last) != 1 {
 		return
 	}
 	for _, t := range last {

@@ -14,6 +14,12 @@ type Verbosity struct {
 	Quiet, NoProgress bool
 }
 
+// ShowsHints reports whether hints are printed on standard error.
+func (q *Verbosity) ShowsHints(a *cli.App) bool { return !q.Quiet && a.Format != cli.JSON }
+
+// ShowsText reports whether the optional lines of the table format are printed.
+func (q *Verbosity) ShowsText(a *cli.App) bool { return !q.Quiet && a.Format == cli.Table }
+
 // Add registers --quiet and --no-progress.
 func (q *Verbosity) Add(fs *pflag.FlagSet) {
 	fs.BoolVarP(&q.Quiet, "quiet", "q", false, "print only errors and warnings")

@@ -94,9 +94,11 @@ func (l *Lines) showOne(t *pb.Transfer) {
 	}
 	s.meter.follow(now, t)
 	waits := t.GetWaitReason() != ""
-	changed := s.status != t.GetStatus() || s.error != t.GetError().GetCode() || (waits && !s.waits)
+	beginsWait := waits && !s.waits
+	changed := s.status != t.GetStatus() || s.error != t.GetError().GetCode() || beginsWait
 	due := t.GetStatus() == pb.Transfer_RUNNING && now.Sub(s.at) >= l.interval
-	if (!changed && !due) || l.isRoutine(t, now) {
+	worthShowing := changed || due
+	if !worthShowing || l.isRoutine(t, now) {
 		return
 	}
 	s.at = now
@@ -117,7 +119,8 @@ func (l *Lines) showOne(t *pb.Transfer) {
 // Such a state is printed only if it persists, so that a small file produces one line of output instead of three.
 func (l *Lines) isRoutine(t *pb.Transfer, now time.Time) bool {
 	isNew := t.GetCreateTime() != nil && now.Sub(t.GetCreateTime().AsTime()) < l.interval
-	begins := t.GetStatus() == pb.Transfer_QUEUED || (t.GetStatus() == pb.Transfer_RUNNING && !l.single)
+	startsInList := t.GetStatus() == pb.Transfer_RUNNING && !l.single
+	begins := t.GetStatus() == pb.Transfer_QUEUED || startsInList
 	return !l.everyState && isNew && begins && Reason(t) == ""
 }
 

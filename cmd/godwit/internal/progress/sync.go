@@ -132,7 +132,8 @@ func (s *Sync) timeLeft(p *pb.SyncProgress) string {
 	if p.GetBytesDone() == p.GetBytesTotal() {
 		left = s.files.remaining(int64(p.GetFilesTotal()))
 	}
-	if left < 0 || (s.bytes.known && !s.bytes.stable()) {
+	rateVaries := s.bytes.known && !s.bytes.stable()
+	if left < 0 || rateVaries {
 		return ""
 	}
 	return "ETA " + cli.ShortDuration(left)

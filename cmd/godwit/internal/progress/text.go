@@ -133,7 +133,10 @@ func Pace(since time.Time, from, to, total int64) string {
 
 // answerDue returns a status text if an upload has sent all its data and is waiting for the response, and "" otherwise.
 func answerDue(t *pb.Transfer) string {
-	if n := Total(t); t.GetDirection() == pb.Transfer_UPLOAD && t.GetStatus() == pb.Transfer_RUNNING && n > 0 && Position(t) >= n {
+	n := Total(t)
+	isSent := n > 0 && Position(t) >= n
+	isUploading := t.GetDirection() == pb.Transfer_UPLOAD && t.GetStatus() == pb.Transfer_RUNNING
+	if isUploading && isSent {
 		return "waiting for response"
 	}
 	return ""
@@ -220,7 +223,8 @@ func statusWithError(t *pb.Transfer, now time.Time) string {
 // error would suggest a new failure.
 func hasStaleError(t *pb.Transfer) bool {
 	retried := t.GetStatus() == pb.Transfer_QUEUED && t.GetRetryTime() == nil
-	return (retried || t.GetStatus() == pb.Transfer_RUNNING) && t.GetAttention() == nil
+	isTryingAgain := retried || t.GetStatus() == pb.Transfer_RUNNING
+	return isTryingAgain && t.GetAttention() == nil
 }
 
 // ErrorText formats an error as "message [code]", or returns "" if there is none.

@@ -174,6 +174,7 @@ func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.Rem
 	line := strings.Join(lines, "\n")
 	before, after, hasColon := strings.Cut(line, ":")
 	token, isToken := strings.CutPrefix(line, "Bearer ")
+	fitsUser := user == "" || user == before
 	switch {
 	case len(lines) > 1 && scheme.HasBuckets():
 		return "", nil, cli.Usagef("--secret-file: expected a single KEY_ID:SECRET line, " +
@@ -191,7 +192,7 @@ func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.Rem
 		}, nil
 	case isToken && scheme.OverHTTP():
 		return "", &pb.RemoteSecret{Token: strings.TrimSpace(token)}, nil
-	case hasColon && (user == "" || user == before):
+	case hasColon && fitsUser:
 		return before, &pb.RemoteSecret{Password: after}, nil
 	}
 	return user, &pb.RemoteSecret{Password: line}, nil

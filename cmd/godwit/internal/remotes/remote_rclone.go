@@ -92,10 +92,12 @@ func (c rcloneConfig) convert(out *importedRemote) {
 		}
 		return '-'
 	}, out.section), "_-")
-	switch _, taken := c.sections[name]; {
+	_, taken := c.sections[name]
+	collides := taken && name != out.section
+	switch {
 	case err != nil:
 		out.notes = []string{err.Error()}
-	case place.CheckRemoteName(name) != nil || (taken && name != out.section):
+	case place.CheckRemoteName(name) != nil || collides:
 		out.notes = []string{"remote names may contain only letters, digits, hyphens and underscores; rename the section"}
 	default:
 		s.remote.Name = name

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -47,7 +48,7 @@ func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 // runsService reports whether a command line starts a service, for which SIGHUP is a request to reload.
 func runsService(root *cobra.Command, args []string) bool {
 	cmd, _, err := root.Find(args)
-	return err == nil && (cmd.Name() == "serve" || cmd.Name() == "demo")
+	return err == nil && slices.Contains([]string{"serve", "demo"}, cmd.Name())
 }
 
 // untilSignal returns a context that is canceled on the first SIGINT or SIGTERM. A second signal exits the process. If

@@ -228,7 +228,8 @@ var stateAdvice = map[string]string{
 // printSummary prints a summary of an export or import. It uses standard error if the backup is written to standard
 // output.
 func printSummary(a *cli.App, s statestore.Summary, path, what string) error {
-	if a.Format != cli.Table && (path != "-" || what != "written") {
+	usesStdout := path == "-" && what == "written"
+	if a.Format != cli.Table && !usesStdout {
 		return a.Print(s, nil)
 	}
 	w := a.Stdout

@@ -33,7 +33,8 @@ func (n *nodeFlags) storeConfig(a *cli.App, cmd *cobra.Command) (config.Config, 
 	cfg, err := n.stateConfig(a, cmd)
 	server, _ := a.Lookup(cli.EnvVariable("server"))
 	ownFolder, _ := a.Lookup(cli.EnvVariable("data-dir"))
-	named := n.file != "" || cfg.StateStore != "" || (n.cfg.DataDir != "" && n.cfg.DataDir != ownFolder)
+	namesFolder := n.cfg.DataDir != "" && n.cfg.DataDir != ownFolder
+	named := n.file != "" || cfg.StateStore != "" || namesFolder
 	if err != nil || server == "" || named {
 		return cfg, err
 	}

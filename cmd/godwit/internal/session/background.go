@@ -281,7 +281,8 @@ func (s *Session) HasEnded(ctx context.Context, t *background.Ticket) bool {
 	}
 	for _, run := range t.Syncs {
 		m, err := s.Sync(ctx, run.Name)
-		if (err != nil || client.SyncActive(m)) && client.CodeOf(err) != string(errcode.SyncNotFound) {
+		mayBeActive := err != nil || client.SyncActive(m)
+		if mayBeActive && client.CodeOf(err) != string(errcode.SyncNotFound) {
 			return false
 		}
 		if t.Denied && SyncFailed(m, IsDenial) {
@@ -304,7 +305,10 @@ func TransferFailed(t *pb.Transfer, isKind func(*pb.Error) bool) bool {
 // SyncFailed reports whether a run, or any of its files, failed with an error that satisfies isKind.
 func SyncFailed(m *pb.Sync, isKind func(*pb.Error) bool) bool {
 	lostFiles := slices.ContainsFunc(m.GetFailures(), func(f *pb.SyncFailure) bool { return isKind(f.GetError()) })
-	return (m.GetStatus() == pb.Sync_FAILED || m.GetStatus() == pb.Sync_INCOMPLETE) && (isKind(m.GetError()) || lostFiles)
+	if m.GetStatus() != pb.Sync_FAILED && m.GetStatus() != pb.Sync_INCOMPLETE {
+		return false
+	}
+	return isKind(m.GetError()) || lostFiles
 }
 
 // Failure returns an error if the node in this process has failed.

@@ -82,7 +82,9 @@ func (s *Session) resumeUnattended(ctx context.Context, id string) (*pb.Transfer
 // cause. It does so by calling Start, which has no other effect on a transfer that has already started.
 func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map[string]string) {
 	now := t.GetWaitReason() + t.GetError().GetCode()
-	if now == "" || now == offered[t.GetId()] || t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus()) {
+	isNewProblem := now != "" && now != offered[t.GetId()]
+	isInactive := t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus())
+	if !isNewProblem || isInactive {
 		return
 	}
 	offered[t.GetId()] = now

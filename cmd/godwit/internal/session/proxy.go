@@ -24,7 +24,8 @@ var proxyFailures = []errcode.Code{
 func mayBeProxyFailure(e *pb.Error, work *pb.Transfer) bool {
 	isForwarded := func(end *pb.Endpoint) bool { return place.SchemeOf(end.GetUrl()).Proxy == place.HTTPProxy }
 	isRefusal := slices.Contains([]string{"FORBIDDEN", "BAD_GATEWAY", "SERVICE_UNAVAILABLE", "GATEWAY_TIMEOUT"}, e.GetWebErrorStatus())
-	isRefusedInTransit := isRefusal && (isForwarded(work.GetSource()) || isForwarded(work.GetDestination()))
+	usesProxy := isForwarded(work.GetSource()) || isForwarded(work.GetDestination())
+	isRefusedInTransit := isRefusal && usesProxy
 	return isRefusedInTransit || slices.Contains(proxyFailures, errcode.Code(e.GetCode()))
 }
 
@@ -49,7 +50,8 @@ func (s *Session) RenewSyncProxy(ctx context.Context, a *cli.App, name string, r
 	m, _ := s.Sync(ctx, name) // the caller's next call reports any error
 	variables := &pb.Network{}
 	login.ReadProxyVariables(variables, a.Lookup)
-	if !mayBeProxyFailure(cmp.Or(m.GetError(), m.GetAttention()), m.GetTemplate()) || (!resumes && proto.Size(variables) == 0) {
+	mayRenew := resumes || proto.Size(variables) > 0
+	if !mayRenew || !mayBeProxyFailure(cmp.Or(m.GetError(), m.GetAttention()), m.GetTemplate()) {
 		return
 	}
 	if _, err := s.UpdateSync(ctx, &pb.Sync{Name: name, Template: &pb.Transfer{Network: variables}}, "proxy_variables"); err != nil {

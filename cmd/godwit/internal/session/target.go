@@ -186,7 +186,9 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	if s.Embedded() && client.CodeOf(err) == string(errcode.NodeOutdated) {
 		err = cli.WithAdvice(err, "An older version of godwit is using the data folder. Wait for its jobs to finish, or pause them with that version.")
 	}
-	if code := errcode.Code(client.CodeOf(err)); s.notFoundAdvice != "" && (code == errcode.NotFound || code == errcode.ID) {
+	code := errcode.Code(client.CodeOf(err))
+	notFound := code == errcode.NotFound || code == errcode.ID
+	if notFound && s.notFoundAdvice != "" {
 		err = cli.WithAdvice(err, s.notFoundAdvice)
 	}
 	t.opened = nil

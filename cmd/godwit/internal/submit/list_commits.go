@@ -71,7 +71,8 @@ func (r *Runner) outlivesCommand() bool { return r.Detached() || r.NoStart }
 func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, continues bool, retries func(*client.Error) bool) (string, error) {
 	options := files[0].Options
 	updates := options.GetIfExists() == pb.ExistsPolicy_IF_EXISTS_UNSPECIFIED && !options.GetKeepIdentical()
-	if options.GetIfExists() == pb.ExistsPolicy_SKIP || (updates && continues) {
+	resumesUpdate := updates && continues
+	if options.GetIfExists() == pb.ExistsPolicy_SKIP || resumesUpdate {
 		isMissing := func(file *Request) bool {
 			_, err := os.Lstat(localFile(s, file.Message()))
 			return err != nil

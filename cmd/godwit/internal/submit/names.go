@@ -136,7 +136,8 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 	policy := retryPolicy(want, func(e *client.Error) bool {
 		failure := n.failure.Load()
 		givenUp := failure != nil && failure.Busy == e.Busy
-		mayWait := a.longRetry || (want.GetRefusePage() && attempts <= blockingRetries)
+		retriesPage := want.GetRefusePage() && attempts <= blockingRetries
+		mayWait := a.longRetry || retriesPage
 		mayRecover := isTemporary(e) && !isSilent(e) && want.GetMethod() == ""
 		return !givenUp && (e.Busy || (mayWait && mayRecover))
 	})

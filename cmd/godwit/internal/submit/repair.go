@@ -100,7 +100,10 @@ func ExplainListing(a *cli.App, at *pb.Endpoint, err error) error {
 // repairOfRemoteLogin suggests updating a remote whose stored credentials were rejected, since --user does not apply to remotes.
 func repairOfRemoteLogin(a *cli.App, end *pb.Endpoint, e *pb.Error) Repair {
 	repair := repairAt(end, e)
-	if repair.Hint != needsLogin || end.GetRemote() == "" || a.Given("user") || a.Given("key") {
+	if repair.Hint != needsLogin || end.GetRemote() == "" {
+		return Repair{}
+	}
+	if a.Given("user") || a.Given("key") {
 		return Repair{}
 	}
 	return repair
@@ -136,7 +139,8 @@ func loginHint(end *pb.Endpoint) string {
 func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	code := errcode.Code(e.GetCode())
 	scheme := place.SchemeOf(end.GetUrl())
-	refused := code == errcode.Login || (scheme.OverHTTP() && slices.Contains([]string{"UNAUTHORIZED", "FORBIDDEN"}, e.GetWebErrorStatus()))
+	deniedOverHTTP := scheme.OverHTTP() && slices.Contains([]string{"UNAUTHORIZED", "FORBIDDEN"}, e.GetWebErrorStatus())
+	refused := code == errcode.Login || deniedOverHTTP
 	setRemote := []string{"remote", "set", end.GetRemote()}
 	switch {
 	case !scheme.HasHost(), hasOwnAdvice(e.GetReason(), e.GetMessage(), end.GetUrl()):

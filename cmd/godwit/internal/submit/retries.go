@@ -82,7 +82,8 @@ func WorthRetrying(e *client.Error) bool {
 // temporary. An error that names no field concerns the node itself or its state store.
 func isDown(e *client.Error) bool {
 	area, _, _ := strings.Cut(e.Code, ".")
-	ofServer := area == "net" || area == "http" || e.Code == string(errcode.StoreUnavailable)
+	ofNetwork := area == "net" || area == "http"
+	ofServer := ofNetwork || e.Code == string(errcode.StoreUnavailable)
 	return ofServer && e.Field != "" && WorthRetrying(e)
 }
 

@@ -23,7 +23,8 @@ func MarkSeen(ctx context.Context, a *cli.App, s *session.Session, ended ...*pb.
 	for _, t := range ended {
 		// Do not dismiss the warning of a transfer that a completion task or --then command will process. Without the
 		// warning, the task or command would assume that the file is valid.
-		isAwaited := t.GetStatus() == pb.Transfer_COMPLETED && (t.GetCompletionGroup() != "" || followed[t.GetId()])
+		hasFollowUp := t.GetCompletionGroup() != "" || followed[t.GetId()]
+		isAwaited := t.GetStatus() == pb.Transfer_COMPLETED && hasFollowUp
 		if t.GetAttention() != nil && client.Terminal(t.GetStatus()) && !isAwaited {
 			ids = append(ids, t.GetId())
 		}

@@ -139,7 +139,8 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 // data that was already read may have been discarded.
 func mayHaveDiscarded(t *pb.Transfer) bool {
 	size := progress.Total(t)
-	return t.GetWindowSize() > 0 && (size < 0 || size > t.GetWindowSize())
+	mayExceedWindow := size < 0 || size > t.GetWindowSize()
+	return t.GetWindowSize() > 0 && mayExceedWindow
 }
 
 // deleteDownload deletes a download to standard output and its file, even if ctx was canceled.

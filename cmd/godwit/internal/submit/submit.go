@@ -91,7 +91,8 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		// Delete the spooled input of a rejected upload. It belongs to no transfer, so the user would have no way to
 		// delete it.
 		spooled, isLocal := place.FilePath(want.GetSource().GetUrl())
-		if s.Embedded() && want.GetUpload().GetSpooled() && isLocal && client.CodeOf(err) == string(errcode.DestExists) {
+		ownsSpool := s.Embedded() && want.GetUpload().GetSpooled() && isLocal
+		if ownsSpool && client.CodeOf(err) == string(errcode.DestExists) {
 			_ = os.Remove(spooled) // the rejection is the error to report
 		}
 		r.printNextSteps(s, want, err)
@@ -227,7 +228,7 @@ func (r *Runner) printID(t *pb.Transfer) error {
 
 func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
 	if err := TransferResult(t).Err; err != nil {
-		if !r.Quiet.Quiet && r.App.Format == cli.Table {
+		if r.Quiet.ShowsText(r.App) {
 			r.printAnswerHint(r.App.Stderr, t)
 		}
 		return r.explain(t, err)
@@ -243,7 +244,7 @@ func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
 
 // printNextSteps prints instructions for resuming after an interrupt.
 func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, list ...*pb.Transfer) {
-	if !cli.StoppedWaiting(err) || r.Quiet.Quiet || r.App.Format == cli.JSON {
+	if !cli.StoppedWaiting(err) || !r.Quiet.ShowsHints(r.App) {
 		return
 	}
 	next := "The transfer is paused. To resume"

@@ -59,7 +59,7 @@ func startSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync
 	if secret := m.GetWebhook().GetSecret(); secret != "" && !want.GetDryRun() && !slices.Contains(hadWebhook, m.GetName()) {
 		fmt.Fprintf(r.App.Stderr, "Webhook signing secret: %s\n", secret)
 	}
-	if other := m.GetPredecessor(); other != "" && !r.Quiet.Quiet && r.App.Format == cli.Table {
+	if other := m.GetPredecessor(); other != "" && r.Quiet.ShowsText(r.App) {
 		fmt.Fprintf(r.App.Stderr, "Replacing sync %s, which copied a different source to this destination, and taking over its files.\n", cli.Printable(other))
 		if m.GetPredecessorCanceled() {
 			fmt.Fprintln(r.App.Stderr, "Canceled the replaced sync's unfinished run.")
@@ -91,13 +91,15 @@ func StartSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.
 	// Remove any finished sync left by a previous command. Its saved state could hide a missing source, or make a deleted destination
 	// look like an unmounted disk. See sync_attention.txtar.
 	r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
-		return r.Detached() || m.GetAttention() != nil || m.GetAcknowledgeTime() != nil
+		neededAttention := m.GetAttention() != nil || m.GetAcknowledgeTime() != nil
+		return r.Detached() || neededAttention
 	})
 	wait := startSync(ctx, r, s, want, true)
 	return func() error {
 		if !r.Detached() {
 			defer r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
-				return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
+				endedCleanly := m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil
+				return m.GetStatus() == pb.Sync_FAILED || endedCleanly
 			})
 		}
 		return wait()
@@ -254,7 +256,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
 		hasPreview := last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil
-		if hasPreview && (!f.Quiet.Quiet || f.Verbose) {
+		if hasPreview && f.ListsFiles() {
 			changes := f.session.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges(last)...)
 			if err := progress.PrintSyncEntries(f.App, last.GetArchiveDir() != "", changes); err != nil {
 				return err
@@ -266,7 +268,8 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		}
 	}
 	if err := f.App.Print(last, func(w io.Writer) {
-		if !f.Quiet.Quiet && (last.GetError() == nil || last.GetProgress().GetFilesTotal() > 0) {
+		hasSummary := last.GetError() == nil || last.GetProgress().GetFilesTotal() > 0
+		if hasSummary && !f.Quiet.Quiet {
 			fmt.Fprintln(w, progress.SyncSummary(f.label(last), last)+progress.OtherSyncCounts(last))
 		}
 	}); err != nil {
@@ -275,6 +278,9 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	f.acknowledge(ctx, last)
 	return cmp.Or(missing, f.outcome(last))
 }
+
+// ListsFiles reports whether lists of files are printed. --verbose overrides --quiet.
+func (r *Runner) ListsFiles() bool { return !r.Quiet.Quiet || r.Verbose }
 
 // acknowledge tells the node that the user has seen the run's failure or warning.
 func (f syncFollower) acknowledge(ctx context.Context, m *pb.Sync) {
@@ -310,7 +316,8 @@ func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 func (f syncFollower) awaitOpenTasks(ctx context.Context, m *pb.Sync, own string) {
 	for t, err := range f.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
 		isOtherTask := err == nil && t.GetSync() == m.GetName() && t.GetId() != own
-		if isOtherTask && (t.GetError() == nil || m.GetOutbox()) {
+		mayFinish := t.GetError() == nil || m.GetOutbox()
+		if isOtherTask && mayFinish {
 			f.awaitTask(ctx, f.session, t.GetId())
 		}
 	}
@@ -339,7 +346,7 @@ func syncChanges(m *pb.Sync) []pb.SyncEntry_Outcome {
 func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, earlier []*pb.Sync, err error) {
 	run := cmp.Or(m.GetEarlierRun(), m.GetRun())
 	for {
-		if run != m.GetRun() && !f.Quiet.Quiet && f.App.Format == cli.Table {
+		if run != m.GetRun() && f.Quiet.ShowsText(f.App) {
 			fmt.Fprintf(f.App.Stderr, "Finishing run %d first, then checking for changes in run %d.\n", run, m.GetRun())
 		}
 		last, err = f.watch(ctx, m.GetName(), run)
@@ -365,8 +372,12 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 
 // orphaned reports whether the sync is paused only because the process that was running it exited.
 func (f syncFollower) orphaned(m *pb.Sync) bool {
-	stopped := m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused()
-	return stopped && m.GetError() == nil && f.runsHere()
+	return IsInterrupted(m) && f.runsHere()
+}
+
+// IsInterrupted reports whether a run is paused only because the command that started it exited.
+func IsInterrupted(m *pb.Sync) bool {
+	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
 }
 
 // runsHere reports whether the sync runs in this process. A follower that does not execute may have no session.
@@ -441,7 +452,7 @@ func (f syncFollower) leave(ctx context.Context, name string) {
 		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
 		f.session.PauseInterrupted(ctx, name)
 	}
-	if !f.Quiet.Quiet && f.App.Format != cli.JSON {
+	if f.Quiet.ShowsHints(f.App) {
 		fmt.Fprintln(f.App.Stderr, hint)
 	}
 }

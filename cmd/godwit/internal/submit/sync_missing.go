@@ -21,7 +21,8 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	}
 	shown := 0
 	for entry, err := range f.session.SyncRunEntries(ctx, m.GetName(), m.GetRun(), pb.SyncEntry_VANISHED) {
-		if err != nil || (!f.once && shown == maxMissingShown) {
+		shownEnough := !f.once && shown == maxMissingShown
+		if err != nil || shownEnough {
 			break // the run's reason still has the count
 		}
 		text := "not found: " + cli.ShownPath(entry.GetPath())

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -173,6 +174,6 @@ func (l *changeLister) print(word string, e *pb.SyncEntry) {
 func exactPath(e *pb.SyncEntry) string { return cmp.Or(string(e.GetRawPath()), e.GetPath()) }
 
 func isCopy(e *pb.SyncEntry) bool {
-	outcome := e.GetOutcome()
-	return !e.GetPending() && (outcome == pb.SyncEntry_NEW || outcome == pb.SyncEntry_CHANGED || outcome == pb.SyncEntry_REPAIRED)
+	copies := []pb.SyncEntry_Outcome{pb.SyncEntry_NEW, pb.SyncEntry_CHANGED, pb.SyncEntry_REPAIRED}
+	return !e.GetPending() && slices.Contains(copies, e.GetOutcome())
 }

@@ -70,8 +70,10 @@ func (w *waitLimit) check(t *pb.Transfer) error {
 	// Record whether any data has reached the bucket. Only partial progress proves that, because a small file may count
 	// as fully transferred while it is still in memory. A stream has no total, so any progress counts.
 	done := t.GetProgress().GetBytesDone()
-	w.storedPart = w.storedPart || (done > 0 && done != progress.Total(t))
-	if w.startOnly && (w.storedPart || t.GetError().GetCode() != string(errcode.StoreUnavailable)) {
+	isPartial := done > 0 && done != progress.Total(t)
+	w.storedPart = w.storedPart || isPartial
+	hasStarted := w.storedPart || t.GetError().GetCode() != string(errcode.StoreUnavailable)
+	if w.startOnly && hasStarted {
 		return nil
 	}
 	if w.failures <= w.retries || t.GetError() == nil {

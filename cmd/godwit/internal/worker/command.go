@@ -94,7 +94,8 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 		// After the first iteration, skip jobs that were stopped or are waiting for credentials, because restarting
 		// them would not help.
 		resumed, err := folder.Resume(ctx, launcher, func(t *background.Ticket) bool {
-			return (first || t.Owner != background.Waiting) && t.Resumable(ctx, first)
+			mayResume := first || t.Owner != background.Waiting
+			return mayResume && t.Resumable(ctx, first)
 		})
 		workers = append(workers, resumed.Workers...)
 		if err != nil && first {
