@@ -179,6 +179,3 @@ func (b *storedBody) changed() bool {
 	}
 	return err == nil && (now.Size() != b.size || !now.ModTime().Equal(b.modTime))
 }
-
-// SizesDiffer reports whether both sizes are known and are not equal.
-func SizesDiffer(a, b int64) bool { return min(a, b) >= 0 && a != b }

@@ -81,7 +81,7 @@ func (c *Copied) checkStays(ctx context.Context, source *content.Version) error 
 		}
 	}
 	now, err := c.statCopy(ctx)
-	if err == nil && backend.SizesDiffer(now.Size, source.Size) {
+	if err == nil && content.SizesDiffer(now.Size, source.Size) {
 		return errCopyLost()
 	}
 	return err

@@ -50,7 +50,7 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 		return nil, errcode.Errorf(errcode.Range, "server no longer reports the file's size and modification time")
 	}
 	startsPastEnd := f.Size >= 0 && req.Offset > f.Size
-	if backend.SizesDiffer(req.Size, f.Size) || startsPastEnd {
+	if content.SizesDiffer(req.Size, f.Size) || startsPastEnd {
 		return nil, backend.Changed("size differs")
 	}
 	readsWhole := req.Whole && !req.DescribesOnly()

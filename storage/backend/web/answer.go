@@ -95,7 +95,7 @@ func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Er
 	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
 		return nil, e
 	}
-	if backend.SizesDiffer(req.Size, r.Size) {
+	if content.SizesDiffer(req.Size, r.Size) {
 		return nil, backend.Changed(fmt.Sprintf("size is %d bytes, expected %d", r.Size, req.Size))
 	}
 	return r, nil
