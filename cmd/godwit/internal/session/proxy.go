@@ -24,8 +24,8 @@ var proxyFailures = []errcode.Code{
 func mayBeProxyFailure(e *pb.Error, work *pb.Transfer) bool {
 	isForwarded := func(end *pb.Endpoint) bool { return place.SchemeOf(end.GetUrl()).Proxy == place.HTTPProxy }
 	isRefusal := slices.Contains([]string{"FORBIDDEN", "BAD_GATEWAY", "SERVICE_UNAVAILABLE", "GATEWAY_TIMEOUT"}, e.GetWebErrorStatus())
-	usesProxy := isForwarded(work.GetSource()) || isForwarded(work.GetDestination())
-	isRefusedInTransit := isRefusal && usesProxy
+	mayBeForwarded := isForwarded(work.GetSource()) || isForwarded(work.GetDestination())
+	isRefusedInTransit := isRefusal && mayBeForwarded
 	return isRefusedInTransit || slices.Contains(proxyFailures, errcode.Code(e.GetCode()))
 }
 
