@@ -77,7 +77,7 @@ func repeatsProxy(end *pb.Endpoint, n *pb.Network) bool {
 
 func toConnection(c connection, parent string) ([]place.Header, place.Network, *errcode.Error) {
 	network, e := toNetwork(c.GetNetwork())
-	return toHeaders(c.GetHeaders()), network, WithField(e, parent)
+	return ToHeaders(c.GetHeaders()), network, WithField(e, parent)
 }
 
 // refuseConnections rejects headers, network settings, limits and accounts on endpoints other than the source and

@@ -46,7 +46,7 @@ func ReadSpec(spec *request.Spec, m *pb.Transfer) *errcode.Error {
 		Direction:     directionOf(m),
 		Source:        place.EndAt(m.GetSource().GetUrl()),
 		Destination:   place.EndAt(m.GetDestination().GetUrl()),
-		ObjectHeaders: toHeaders(m.GetObjectHeaders()),
+		ObjectHeaders: ToHeaders(m.GetObjectHeaders()),
 		Body:          m.GetBody(),
 		SHA256:        m.GetChecksums().GetSha256(),
 		Declared:      toDeclared(m.GetChecksums()),
@@ -131,7 +131,8 @@ func unsupported(field, why string) *errcode.Error {
 	return &errcode.Error{Code: errcode.Field, Field: "transfer." + field, Message: why}
 }
 
-func toHeaders(in []*pb.Header) []place.Header {
+// ToHeaders converts headers from their API form.
+func ToHeaders(in []*pb.Header) []place.Header {
 	out := make([]place.Header, len(in))
 	for i, h := range in {
 		out[i] = place.Header{Name: h.GetName(), Value: h.GetValue()}

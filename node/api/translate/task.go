@@ -78,7 +78,7 @@ func ToHook(m *pb.Webhook, field string) (task.Spec, *errcode.Error) {
 	}
 	timeout, e := toDuration(m.GetTimeout(), field+".timeout")
 	spec.Hook = task.Hook{
-		Headers: toHeaders(m.GetHeaders()),
+		Headers: ToHeaders(m.GetHeaders()),
 		Format:  task.Format(Word(m.GetFormat(), "")),
 		Summary: m.GetSummary(),
 		Timeout: timeout,

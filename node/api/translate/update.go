@@ -64,11 +64,11 @@ func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 // headerChange adds the requested header changes to ev. They are validated together with the existing headers only when
 // the update is applied.
 func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Update, *errcode.Error) {
-	set, e := place.NormalizeHeaders(toHeaders(m.GetHeaders()))
+	set, e := place.NormalizeHeaders(ToHeaders(m.GetHeaders()))
 	if e != nil {
 		return ev, e
 	}
-	if ev.AppendHeaders, e = place.NormalizeHeaders(toHeaders(m.GetAppendHeaders())); e != nil {
+	if ev.AppendHeaders, e = place.NormalizeHeaders(ToHeaders(m.GetAppendHeaders())); e != nil {
 		e.Field = "appendHeaders"
 		return ev, e
 	}

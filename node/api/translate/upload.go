@@ -52,7 +52,7 @@ func toForm(m *pb.Form) request.Form {
 		form.Parts = append(form.Parts, request.FormPart{
 			Name:     part.GetName(),
 			FileName: part.GetFileName(),
-			Headers:  toHeaders(part.GetHeaders()),
+			Headers:  ToHeaders(part.GetHeaders()),
 			Text:     part.GetText(),
 			Source:   place.Of(part.GetSource().GetUrl()),
 		})

@@ -56,13 +56,8 @@ func newBindingCreate(a *cli.App) *cobra.Command {
 }
 
 func newBindingLs(a *cli.App) *cobra.Command {
-	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List bindings",
-		Example: "  godwit binding ls\n  godwit binding ls -n ml",
-		Args:    cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
+	cmd := cli.ListCommand("List bindings", "  godwit binding ls\n  godwit binding ls -n ml")
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := s.Bindings(ctx)
 		if err != nil {
 			return err

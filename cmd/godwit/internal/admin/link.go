@@ -24,13 +24,8 @@ func NewLink(a *cli.App) *cobra.Command {
 }
 
 func newLinkLs(a *cli.App) *cobra.Command {
-	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List network links with their rate limits and budgets",
-		Example: "  godwit link ls --server http://127.0.0.1:7480",
-		Args:    cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
+	cmd := cli.ListCommand("List network links with their rate limits and budgets", "  godwit link ls --server http://127.0.0.1:7480")
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		found, err := s.Links(ctx)
 		if err != nil {
 			return err
@@ -66,15 +61,12 @@ func newLinkCommand(a *cli.App, cmd *cobra.Command, span *string) *cobra.Command
 	var t session.Target
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		var duration time.Duration
-		if *span != "" {
-			var err error
-			if duration, err = cli.ParseDuration(*span); err != nil {
-				return cli.Usagef("--for: %v", err)
-			}
+		duration, err := cli.OptionalDuration("--for", *span)
+		if err != nil {
+			return err
 		}
 		return t.WithCluster(cmd.Context(), a, func(s *session.Session) error {
-			opened, err := s.OpenLink(cmd.Context(), args[0], duration, login.CurrentUser(a))
+			opened, err := s.OpenLink(cmd.Context(), args[0], duration.AsDuration(), login.CurrentUser(a))
 			if err != nil {
 				return err
 			}

@@ -121,13 +121,8 @@ default namespace, you can only set the weight and limits, and assign such folde
 }
 
 func newNamespaceLs(a *cli.App) *cobra.Command {
-	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List the namespaces you can access",
-		Example: "  godwit namespace ls",
-		Args:    cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
+	cmd := cli.ListCommand("List the namespaces you can access", "  godwit namespace ls")
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := s.Namespaces(ctx)
 		if err != nil {
 			return err

@@ -32,14 +32,9 @@ func NewNode(a *cli.App) *cobra.Command {
 }
 
 func newNodeLs(a *cli.App) *cobra.Command {
-	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List cluster nodes and their load",
-		Example: `  godwit node ls --server http://127.0.0.1:7480
-  GODWIT_SERVER=http://10.0.0.1:7480,http://10.0.0.2:7480 godwit node ls -o json`,
-		Args: cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
+	cmd := cli.ListCommand("List cluster nodes and their load", `  godwit node ls --server http://127.0.0.1:7480
+  GODWIT_SERVER=http://10.0.0.1:7480,http://10.0.0.2:7480 godwit node ls -o json`)
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		found, err := s.AllNodes(ctx)
 		if err != nil {
 			return err

@@ -81,13 +81,8 @@ shown again.
 }
 
 func newTokenLs(a *cli.App) *cobra.Command {
-	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List tokens without their secrets",
-		Example: "  godwit token ls\n  godwit token ls -n ml",
-		Args:    cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
+	cmd := cli.ListCommand("List tokens without their secrets", "  godwit token ls\n  godwit token ls -n ml")
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := s.Tokens(ctx)
 		if err != nil {
 			return err

@@ -123,6 +123,11 @@ func (a *App) Group(use, short string, example string, subs ...*cobra.Command) *
 	return cmd
 }
 
+// ListCommand returns an "ls" subcommand, which takes no arguments.
+func ListCommand(short, example string) *cobra.Command {
+	return &cobra.Command{Use: "ls", Aliases: []string{"list"}, Short: short, Example: example, Args: Arguments(0, 0)}
+}
+
 // Arguments returns a cobra validator whose error describes the expected arguments.
 func Arguments(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {

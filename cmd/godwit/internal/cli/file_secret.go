@@ -21,3 +21,16 @@ func ReadSecret(flag, name string) (string, error) {
 	}
 	return strings.Join(lines[:min(len(lines), 1)], ""), nil
 }
+
+// ReadWebhookSecret reads the file given by --webhook-secret-file. It returns "" if name is empty. An empty file is an
+// error, because the server would generate a secret, which is not what the user asked for.
+func ReadWebhookSecret(name string) (string, error) {
+	if name == "" {
+		return "", nil
+	}
+	secret, err := ReadSecret("--webhook-secret-file", name)
+	if err == nil && secret == "" {
+		return "", Usagef("--webhook-secret-file: file is empty")
+	}
+	return secret, err
+}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -58,7 +57,7 @@ const rareFlags = "data-dir log-level keys-dir tls-ca tls-cert tls-key version"
 
 func (l HelpLayout) isCommon(f *pflag.Flag) bool {
 	if len(l.Common) == 0 {
-		return !slices.Contains(strings.Fields(rareFlags), f.Name)
+		return !hasWord(rareFlags, f.Name)
 	}
 	return slices.Contains(l.Common, f.Name)
 }

@@ -14,6 +14,14 @@ func Counted(n int, one, several string) string {
 	return fmt.Sprintf("%d %s", n, several)
 }
 
+// CountedIfAny is like [Counted], but returns "" if n is 0.
+func CountedIfAny(n int32, one, several string) string {
+	if n <= 0 {
+		return ""
+	}
+	return Counted(int(n), one, several)
+}
+
 // CountedIf returns a number with a word, such as "2 failed", or "" if n is 0.
 func CountedIf(n int, word string) string {
 	if n == 0 {

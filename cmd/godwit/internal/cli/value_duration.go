@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/node/config"
 )
@@ -17,6 +18,18 @@ func ParseDuration(s string) (time.Duration, error) {
 		return 0, fmt.Errorf("%q is not a positive duration", s)
 	}
 	return d, err
+}
+
+// OptionalDuration parses the value of a flag with [ParseDuration]. It returns nil if the value is empty.
+func OptionalDuration(flag, text string) (*durationpb.Duration, error) {
+	if text == "" {
+		return nil, nil
+	}
+	d, err := ParseDuration(text)
+	if err != nil {
+		return nil, Usagef("%s: %v", flag, err)
+	}
+	return durationpb.New(d), nil
 }
 
 // DurationValue returns a flag value for a duration that also accepts days and weeks.

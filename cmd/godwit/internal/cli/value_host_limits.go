@@ -62,12 +62,9 @@ func (l HostLimits) Message() *pb.HostLimits {
 
 // HostLimitsText formats m for display. It returns "" if m is nil or sets no limit.
 func HostLimitsText(m *pb.HostLimits) string {
-	var parts []string
-	if n := m.GetConnections(); n > 0 {
-		parts = append(parts, Counted(int(n), "connection", "connections"))
-	}
+	var requests string
 	if rate := RequestRate(m.GetRequestRate()); rate > 0 {
-		parts = append(parts, rate.String()+" requests/s")
+		requests = rate.String() + " requests/s"
 	}
-	return JoinParts(parts...)
+	return JoinParts(CountedIfAny(m.GetConnections(), "connection", "connections"), requests)
 }

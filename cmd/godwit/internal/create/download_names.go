@@ -9,6 +9,7 @@ import (
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/submit"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/place"
@@ -109,7 +110,7 @@ func nameHint(all []*file) func(*pb.Transfer) string {
 		if t.GetResponse() == nil || !found {
 			return ""
 		}
-		offered := content.AnswerName(content.Response{Headers: toHeaders(t.GetResponse().GetHeaders())}, "")
+		offered := content.AnswerName(content.Response{Headers: translate.ToHeaders(t.GetResponse().GetHeaders())}, "")
 		if offered == "" || offered == resultName(to) {
 			return ""
 		}

@@ -295,8 +295,8 @@ func (inv *invocation) meets(all iter.Seq[use], need condition) bool {
 
 // checkS3Server rejects the flags that select an S3 server if they do not apply to the endpoint.
 func (inv *invocation) checkS3Server(at *pb.Endpoint) error {
-	namesServer := func(f flag) bool { return f.name == "source-endpoint-url" || f.name == "source-profile" }
-	if !address.TakesFlags(at) && slices.ContainsFunc(inv.typedFlags(), namesServer) {
+	namesServer := inv.isTyped("source-endpoint-url") || inv.isTyped("source-profile")
+	if namesServer && !address.TakesFlags(at) {
 		return cli.Usagef("--source-endpoint-url and --source-profile require a bucket URL; remotes use their own settings")
 	}
 	return nil

@@ -203,11 +203,7 @@ func (b *requestBuilder) hook() (hook *pb.Webhook, err error) {
 	}
 	bare, userinfo := place.CutLogin(b.webhook)
 	hook = &pb.Webhook{Url: bare, Headers: login.Add(nil, userinfo)}
-	if b.webhookSecret != "" {
-		if hook.Secret, err = cli.ReadSecret("--webhook-secret-file", b.webhookSecret); err == nil && hook.GetSecret() == "" {
-			err = cli.Usagef("--webhook-secret-file: file is empty")
-		}
-	}
+	hook.Secret, err = cli.ReadWebhookSecret(b.webhookSecret)
 	return hook, err
 }
 

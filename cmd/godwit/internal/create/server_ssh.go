@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/internal/login"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -15,7 +16,7 @@ import (
 // from headers.
 func (s *server) withSSH(at *pb.Endpoint, mirrors []*pb.Endpoint, headers []*pb.Header) (*pb.Network, error) {
 	network := s.network
-	user, password, _ := place.BasicLogin(toHeaders(headers))
+	user, password, _ := place.BasicLogin(translate.ToHeaders(headers))
 	var hosts []string
 	for i, endpoint := range slices.Concat([]*pb.Endpoint{at}, mirrors) {
 		if !place.SchemeOf(endpoint.GetUrl()).SSH {
@@ -47,11 +48,4 @@ func (s *server) withSSH(at *pb.Endpoint, mirrors []*pb.Endpoint, headers []*pb.
 		}
 	}
 	return network, nil
-}
-
-func toHeaders(headers []*pb.Header) (all []place.Header) {
-	for _, h := range headers {
-		all = append(all, place.Header{Name: h.GetName(), Value: h.GetValue()})
-	}
-	return all
 }

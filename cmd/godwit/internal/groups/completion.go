@@ -69,30 +69,13 @@ func newCompletionAdd(a *cli.App) *cobra.Command {
 }
 
 func newCompletionLs(a *cli.App) *cobra.Command {
-	var t session.Target
-	var words []string
-	cmd := &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List completion groups",
-		Example: `  godwit completion ls --status open,enabled`,
-		Args:    cli.Arguments(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			wanted, err := cli.ParseStatuses[pb.CompletionGroup_Status](pb.CompletionGroup_Status_value, words)
-			if err != nil {
-				return err
-			}
-			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				found, err := session.CollectWithWarnings(a, s.CompletionGroups(cmd.Context(), wanted...))
-				if err != nil {
-					return err
-				}
-				return a.Print(&pb.ListCompletionGroupsResponse{CompletionGroups: found}, func(w io.Writer) { completionTable(a, w, found, time.Now()) })
-			})
-		},
-	}
-	cmd.Flags().StringSliceVar(&words, "status", nil, "list only groups with this `status` (repeatable)")
-	t.Add(cmd)
-	a.AddOutput(cmd)
-	return cmd
+	cmd := cli.ListCommand("List completion groups", "  godwit completion ls --status open,enabled")
+	statuses := cli.AddStatuses[pb.CompletionGroup_Status](cmd, pb.CompletionGroup_Status_value, "groups")
+	return new(session.Target).PreparedCommand(a, cmd, statuses, func(ctx context.Context, s *session.Session, wanted []pb.CompletionGroup_Status) error {
+		found, err := session.CollectWithWarnings(a, s.CompletionGroups(ctx, wanted...))
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListCompletionGroupsResponse{CompletionGroups: found}, func(w io.Writer) { completionTable(a, w, found, time.Now()) })
+	})
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
@@ -62,18 +61,10 @@ Either may be empty. Notifications require a service. The log channel is always 
   godwit completion create nightly --again --webhook https://ci.example.com/hooks/godwit
   godwit completion create --notify 'log:{total} files are there|{failed} of {total} failed'`,
 		Args: cli.Arguments(0, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			want, err := c.request(args, time.Now())
-			if err != nil {
-				return err
-			}
-			return c.target.With(cmd.Context(), a, func(s *session.Session) error { return c.run(cmd.Context(), s, want) })
-		},
 	}
 	c.addFlags(cmd)
-	c.target.Add(cmd)
-	a.AddOutput(cmd)
-	return cmd
+	prepare := func(args []string) (*pb.CompletionGroup, error) { return c.request(args, time.Now()) }
+	return c.target.PreparedCommand(a, cmd, prepare, c.run)
 }
 
 func (c *completionCommand) addFlags(cmd *cobra.Command) {
@@ -112,12 +103,8 @@ func (c *completionCommand) request(args []string, now time.Time) (*pb.Completio
 	if g.Deadline, err = parseDeadline(c.deadline, now); err != nil {
 		return nil, err
 	}
-	if c.autoEnable != "" {
-		after, err := cli.ParseDuration(c.autoEnable)
-		if err != nil {
-			return nil, cli.Usagef("--auto-enable-after: %v", err)
-		}
-		g.AutoEnableAfter = durationpb.New(after)
+	if g.AutoEnableAfter, err = cli.OptionalDuration("--auto-enable-after", c.autoEnable); err != nil {
+		return nil, err
 	}
 	if g.Notifications, err = cli.ParseNotifications(c.notify); err != nil {
 		return nil, err

@@ -62,7 +62,6 @@ func (f *groupFlags) word() pb.Group_Behavior {
 }
 
 func newGroupCreate(a *cli.App) *cobra.Command {
-	var t session.Target
 	var f groupFlags
 	var labels []string
 	cmd := &cobra.Command{
@@ -73,43 +72,32 @@ does not exist, the group is created with default settings.`,
 		Example: `  godwit group create nightly --behavior serialized --strict-order
   godwit group create mirrors --limit 4 --label team=web`,
 		Args: cli.Arguments(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			pairs, err := cli.ParseLabels(labels)
-			if err != nil {
-				return err
-			}
-			want := &pb.Group{
-				Name:        args[0],
-				Behavior:    f.word(),
-				Limit:       f.limit,
-				StrictOrder: f.strict,
-				Timetable:   f.timetable,
-				Labels:      pairs,
-			}
-			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				made, err := s.CreateGroup(cmd.Context(), want)
-				if err != nil {
-					return err
-				}
-				return printGroup(a, made)
-			})
-		},
 	}
 	f.add(cmd)
 	cmd.Flags().StringArrayVar(&labels, "label", nil, "add the label `key=value` (repeatable)")
-	t.Add(cmd)
-	a.AddOutput(cmd)
-	return cmd
+	prepare := func(args []string) (*pb.Group, error) {
+		pairs, err := cli.ParseLabels(labels)
+		return &pb.Group{
+			Name:        args[0],
+			Behavior:    f.word(),
+			Limit:       f.limit,
+			StrictOrder: f.strict,
+			Timetable:   f.timetable,
+			Labels:      pairs,
+		}, err
+	}
+	return new(session.Target).PreparedCommand(a, cmd, prepare, func(ctx context.Context, s *session.Session, want *pb.Group) error {
+		made, err := s.CreateGroup(ctx, want)
+		if err != nil {
+			return err
+		}
+		return printGroup(a, made)
+	})
 }
 
 func newGroupLs(a *cli.App) *cobra.Command {
-	return new(session.Target).Command(a, &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List transfer groups",
-		Example: `  godwit group ls -o json`,
-		Args:    cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
+	cmd := cli.ListCommand("List transfer groups", `  godwit group ls -o json`)
+	return new(session.Target).Command(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		found, err := session.CollectWithWarnings(a, s.Groups(ctx))
 		if err != nil {
 			return err
@@ -119,7 +107,6 @@ func newGroupLs(a *cli.App) *cobra.Command {
 }
 
 func newGroupSet(a *cli.App) *cobra.Command {
-	var t session.Target
 	var f groupFlags
 	var etag string
 	cmd := &cobra.Command{
@@ -127,31 +114,21 @@ func newGroupSet(a *cli.App) *cobra.Command {
 		Short:   "Change the settings of a transfer group",
 		Example: `  godwit group set nightly --behavior parallel --limit 3`,
 		Args:    cli.Arguments(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			change, err := f.change(cmd.Flags())
-			if err != nil {
-				return err
-			}
-			change.Name = args[0]
-			change.Etag = etag
-			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				changed, err := s.UpdateGroup(cmd.Context(), change)
-				if err != nil {
-					return err
-				}
-				return printGroup(a, changed)
-			})
-		},
 	}
 	f.add(cmd)
 	cmd.Flags().StringVar(&etag, "etag", "", "update the group only if its `etag` matches")
-	t.Add(cmd)
-	a.AddOutput(cmd)
-	return cmd
+	prepare := func(args []string) (*pb.UpdateGroupRequest, error) { return f.change(args[0], etag, cmd.Flags()) }
+	return new(session.Target).PreparedCommand(a, cmd, prepare, func(ctx context.Context, s *session.Session, change *pb.UpdateGroupRequest) error {
+		changed, err := s.UpdateGroup(ctx, change)
+		if err != nil {
+			return err
+		}
+		return printGroup(a, changed)
+	})
 }
 
-func (f *groupFlags) change(given *pflag.FlagSet) (*pb.UpdateGroupRequest, error) {
-	r := &pb.UpdateGroupRequest{Behavior: f.word()}
+func (f *groupFlags) change(name, etag string, given *pflag.FlagSet) (*pb.UpdateGroupRequest, error) {
+	r := &pb.UpdateGroupRequest{Name: name, Etag: etag, Behavior: f.word()}
 	if given.Changed("limit") {
 		r.Limit = &f.limit
 	}

@@ -1,6 +1,8 @@
 package groups
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/internal/cli"
@@ -15,7 +17,6 @@ type moveFlags struct {
 }
 
 func newGroupMove(a *cli.App) *cobra.Command {
-	var t session.Target
 	var f moveFlags
 	cmd := &cobra.Command{
 		Use:   "move NAME ID",
@@ -25,25 +26,6 @@ first, and the currently running transfer is requeued.`,
 		Example: `  godwit group move nightly 01J… --first
   godwit group move nightly 01J… --after 01H…`,
 		Args: cli.Arguments(2, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			move, err := f.request(args[0], args[1])
-			if err != nil {
-				return err
-			}
-			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				ids := []string{move.GetId(), move.GetOther()}
-				if err := s.ResolveTransfers(cmd.Context(), ids); err != nil {
-					return err
-				}
-				move.Id = ids[0]
-				move.Other = ids[1]
-				changed, err := s.MoveTransfer(cmd.Context(), move)
-				if err != nil {
-					return err
-				}
-				return printGroup(a, changed)
-			})
-		},
 	}
 	fs := cmd.Flags()
 	fs.BoolVar(&f.first, "first", false, "move to the front")
@@ -51,9 +33,20 @@ first, and the currently running transfer is requeued.`,
 	fs.StringVar(&f.before, "before", "", "move before the member with this `ID`")
 	fs.StringVar(&f.after, "after", "", "move after the member with this `ID`")
 	fs.BoolVar(&f.playFromHere, "play-from-here", false, "run this transfer now, followed by the ones after it")
-	t.Add(cmd)
-	a.AddOutput(cmd)
-	return cmd
+	prepare := func(args []string) (*pb.MoveTransferRequest, error) { return f.request(args[0], args[1]) }
+	return new(session.Target).PreparedCommand(a, cmd, prepare, func(ctx context.Context, s *session.Session, move *pb.MoveTransferRequest) error {
+		ids := []string{move.GetId(), move.GetOther()}
+		if err := s.ResolveTransfers(ctx, ids); err != nil {
+			return err
+		}
+		move.Id = ids[0]
+		move.Other = ids[1]
+		changed, err := s.MoveTransfer(ctx, move)
+		if err != nil {
+			return err
+		}
+		return printGroup(a, changed)
+	})
 }
 
 // request builds the request. The flags must specify exactly one position.

@@ -94,32 +94,15 @@ Omitted settings are unchanged. Any headers you pass replace all existing header
 }
 
 func newTaskLs(a *cli.App) *cobra.Command {
-	var t session.Target
-	var words []string
-	cmd := &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List tasks",
-		Example: `  godwit task ls --status pending,dead-letter`,
-		Args:    cli.Arguments(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			wanted, err := cli.ParseStatuses[pb.Task_Status](pb.Task_Status_value, words)
-			if err != nil {
-				return err
-			}
-			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				found, err := session.CollectWithWarnings(a, s.Tasks(cmd.Context(), wanted...))
-				if err != nil {
-					return err
-				}
-				return a.Print(&pb.ListTasksResponse{Tasks: found}, func(w io.Writer) { taskTable(a, w, found, time.Now()) })
-			})
-		},
-	}
-	cmd.Flags().StringSliceVar(&words, "status", nil, "list only tasks with this `status` (repeatable)")
-	t.Add(cmd)
-	a.AddOutput(cmd)
-	return cmd
+	cmd := cli.ListCommand("List tasks", "  godwit task ls --status pending,dead-letter")
+	statuses := cli.AddStatuses[pb.Task_Status](cmd, pb.Task_Status_value, "tasks")
+	return new(session.Target).PreparedCommand(a, cmd, statuses, func(ctx context.Context, s *session.Session, wanted []pb.Task_Status) error {
+		found, err := session.CollectWithWarnings(a, s.Tasks(ctx, wanted...))
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListTasksResponse{Tasks: found}, func(w io.Writer) { taskTable(a, w, found, time.Now()) })
+	})
 }
 
 func taskTable(a *cli.App, w io.Writer, tasks []*pb.Task, now time.Time) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
@@ -69,13 +68,8 @@ func newWarmRun(a *cli.App) *cobra.Command {
 }
 
 func newWarmLs(a *cli.App) *cobra.Command {
-	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List warm sets",
-		Example: "  godwit warm ls",
-		Args:    cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
+	cmd := cli.ListCommand("List warm sets", "  godwit warm ls")
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		found, err := session.CollectWithWarnings(a, s.WarmSets(ctx))
 		if err != nil {
 			return err
@@ -227,12 +221,8 @@ func (f *warmFlags) request(name string, stdin io.Reader) (*pb.WarmSet, error) {
 	if download.Labels, err = cli.ParseLabels(f.labels); err != nil {
 		return nil, err
 	}
-	if f.every != "" {
-		every, err := cli.ParseDuration(f.every)
-		if err != nil {
-			return nil, cli.Usagef("--every: %v", err)
-		}
-		set.Every = durationpb.New(every)
+	if set.Every, err = cli.OptionalDuration("--every", f.every); err != nil {
+		return nil, err
 	}
 	set.CompletionGroup, err = f.completion()
 	return set, err

@@ -2,7 +2,6 @@ package groups
 
 import (
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/login"
@@ -41,21 +40,9 @@ func (f *webhookFlags) message() (*pb.Webhook, error) {
 		return nil, err
 	}
 	hook.Headers = login.Add(headers, userinfo)
-	if f.timeout != "" {
-		timeout, err := cli.ParseDuration(f.timeout)
-		if err != nil {
-			return nil, cli.Usagef("--webhook-timeout: %v", err)
-		}
-		hook.Timeout = durationpb.New(timeout)
+	if hook.Timeout, err = cli.OptionalDuration("--webhook-timeout", f.timeout); err != nil {
+		return nil, err
 	}
-	if f.secretFile == "" {
-		return hook, nil
-	}
-	// Reject an empty file. Passing on an empty secret would make the server generate one, which is not what the user
-	// asked for.
-	hook.Secret, err = cli.ReadSecret("--webhook-secret-file", f.secretFile)
-	if err == nil && hook.GetSecret() == "" {
-		err = cli.Usagef("--webhook-secret-file: file is empty")
-	}
+	hook.Secret, err = cli.ReadWebhookSecret(f.secretFile)
 	return hook, err
 }

@@ -125,7 +125,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRo
 
 // firstOwnTransfers returns one page of transfers, excluding those that belong to syncs.
 func firstOwnTransfers(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest) (own []*pb.Transfer, _ error) {
-	for t, err := range firstTransfers(maxExamined, s.List(ctx, filter)) {
+	for t, err := range session.First(maxExamined, s.List(ctx, filter)) {
 		if err != nil {
 			return nil, err
 		}

@@ -36,17 +36,8 @@ func groupAndTaskRows(ctx context.Context, a *cli.App, s *session.Session, now t
 }
 
 // firstTroubled returns the first maxTroubled items of a list.
-func firstTroubled[T any](list iter.Seq2[T, error]) (first []T, _ error) {
-	for item, err := range list {
-		if err != nil {
-			return nil, err
-		}
-		first = append(first, item)
-		if len(first) == maxTroubled {
-			break
-		}
-	}
-	return first, nil
+func firstTroubled[T any](list iter.Seq2[T, error]) ([]T, error) {
+	return session.Collect(session.First(maxTroubled, list))
 }
 
 func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {

@@ -116,36 +116,19 @@ func cancelSync(s *session.Session, ctx context.Context, name string) (*pb.Sync,
 }
 
 func newSyncLs(a *cli.App) *cobra.Command {
-	var t session.Target
+	cmd := cli.ListCommand("List syncs", "  godwit sync ls\n  godwit sync ls --all-namespaces --status failed,incomplete")
+	statuses := cli.AddStatuses[pb.Sync_Status](cmd, pb.Sync_Status_value, "syncs")
 	var all allNamespaces
-	var words []string
-	cmd := &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List syncs",
-		Example: "  godwit sync ls\n  godwit sync ls --all-namespaces --status failed,incomplete",
-		Args:    cli.Arguments(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			statuses, err := cli.ParseStatuses[pb.Sync_Status](pb.Sync_Status_value, words)
-			if err != nil {
-				return err
-			}
-			filter := &pb.ListSyncsRequest{Statuses: statuses, AllNamespaces: bool(all)}
-			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				found, err := session.CollectWithWarnings(a, s.ListSyncs(cmd.Context(), filter))
-				if err != nil {
-					return err
-				}
-				slices.SortStableFunc(found, func(x, y *pb.Sync) int { return strings.Compare(x.GetNamespace(), y.GetNamespace()) })
-				return a.Print(&pb.ListSyncsResponse{Syncs: found}, func(w io.Writer) { syncTable(a, w, found, all, time.Now()) })
-			})
-		},
-	}
-	cmd.Flags().StringSliceVar(&words, "status", nil, "list only syncs with this `status` (repeatable)")
 	all.add(cmd)
-	t.Add(cmd)
-	a.AddOutput(cmd)
-	return cmd
+	return new(session.Target).PreparedCommand(a, cmd, statuses, func(ctx context.Context, s *session.Session, wanted []pb.Sync_Status) error {
+		filter := &pb.ListSyncsRequest{Statuses: wanted, AllNamespaces: bool(all)}
+		found, err := session.CollectWithWarnings(a, s.ListSyncs(ctx, filter))
+		if err != nil {
+			return err
+		}
+		slices.SortStableFunc(found, func(x, y *pb.Sync) int { return strings.Compare(x.GetNamespace(), y.GetNamespace()) })
+		return a.Print(&pb.ListSyncsResponse{Syncs: found}, func(w io.Writer) { syncTable(a, w, found, all, time.Now()) })
+	})
 }
 
 func newSyncExplain(a *cli.App) *cobra.Command {

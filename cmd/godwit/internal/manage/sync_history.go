@@ -49,7 +49,7 @@ func runChanges(run *pb.SyncRun) string {
 		count(c.GetRepaired(), "repaired"),
 		count(c.GetDeleted(), "deleted"),
 		count(c.GetRemoved(), "removed"),
-		countedIf(c.GetRenamedFolders(), "renamed folder"),
+		cli.CountedIfAny(c.GetRenamedFolders(), "renamed folder", "renamed folders"),
 		count(c.GetFailed(), "failed"),
 		run.GetError().GetCode(),
 	))

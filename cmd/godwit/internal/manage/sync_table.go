@@ -51,14 +51,6 @@ func syncTable(a *cli.App, w io.Writer, found []*pb.Sync, all allNamespaces, now
 	table.Print(w)
 }
 
-// countedIf formats a count with its noun, or returns "" if n is 0.
-func countedIf(n int32, noun string) string {
-	if n == 0 {
-		return ""
-	}
-	return cli.Counted(int(n), noun, noun+"s")
-}
-
 func syncDetails(w io.Writer, m *pb.Sync) {
 	source, destination := progress.SyncEnds(m)
 	rows := [][2]string{
@@ -90,9 +82,9 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 			{"finished", cli.Stamp(m.GetFinishTime())},
 			{"progress", progress.SyncAmount(m.GetProgress())},
 			{"files", progress.SyncCounts(m.GetCounts()) + progress.OtherSyncCounts(m)},
-			{"to delete", countedIf(m.GetPendingDeletions(), "file")},
+			{"to delete", cli.CountedIfAny(m.GetPendingDeletions(), "file", "files")},
 			{"approved by", cli.CallerText(m.GetApprovedBy(), m.GetApprovedByUser())},
-			{"not listed", countedIf(m.GetUnlistedFolders(), "folder")},
+			{"not listed", cli.CountedIfAny(m.GetUnlistedFolders(), "folder", "folders")},
 			{"reason", m.GetReason()},
 			{"error", progress.ErrorText(m.GetError())},
 			{"acknowledged", cli.Stamp(m.GetAcknowledgeTime())},

@@ -47,7 +47,7 @@ sources and destinations are not truncated.`,
 				if a.Format == cli.Table && cli.IsTerminal(a.Stdout) && !a.Given("limit") && filter.GetOrderBy() == "" {
 					return f.printRecent(cmd.Context(), a, s, filter)
 				}
-				return printTransferList(a, firstTransfers(f.limit, transfersOfKind(f.kind, s.List(cmd.Context(), filter))), f.all)
+				return printTransferList(a, session.First(f.limit, transfersOfKind(f.kind, s.List(cmd.Context(), filter))), f.all)
 			})
 		},
 	}
@@ -83,19 +83,6 @@ func transfersOfKind(kind string, list iter.Seq2[*pb.Transfer, error]) iter.Seq2
 		for t, err := range list {
 			wanted := err != nil || kind == "" || progress.Direction(t) == kind
 			if wanted && !yield(t, err) {
-				return
-			}
-		}
-	}
-}
-
-// firstTransfers returns at most limit entries of a list; 0 means no limit.
-func firstTransfers(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
-	return func(yield func(*pb.Transfer, error) bool) {
-		left := limit
-		for t, err := range list {
-			left--
-			if !yield(t, err) || left == 0 {
 				return
 			}
 		}

@@ -23,7 +23,7 @@ func PrintSyncEntries(a *cli.App, archives bool, entries iter.Seq2[*pb.SyncEntry
 		for entry, err := range entries {
 			switch {
 			case err != nil:
-			case a.Format == cli.JSON || a.Format == cli.YAML:
+			case a.Structured():
 				err = a.WriteItem(write, entry)
 			default:
 				err = write(header + entryLine(a.Format, archives, entry))

@@ -21,12 +21,8 @@ func SyncCounts(c *pb.SyncCounts) string {
 // skipped returns the number of skipped files with their causes, or "" if there are none.
 func skipped(c *pb.SyncCounts) string {
 	total := cli.CountedIf(int(c.GetSkipped()), "skipped")
-	var links string
-	if n := int(c.GetSkippedLinks()); n > 0 {
-		links = cli.Counted(n, "link", "links")
-	}
 	causes := cli.JoinParts(
-		links,
+		cli.CountedIfAny(c.GetSkippedLinks(), "link", "links"),
 		cli.CountedIf(int(c.GetSkippedSpecial()), "special"),
 		cli.CountedIf(int(c.GetSkippedArchived()), "archived"),
 	)
@@ -50,10 +46,6 @@ func OtherSyncCounts(m *pb.Sync) string {
 		removed = "would be " + removed
 		renamed = "would be " + renamed
 	}
-	var folders string
-	if n := int(c.GetRenamedFolders()); n > 0 {
-		folders = cli.Counted(n, "folder renamed with all its files", "folders renamed with all their files")
-	}
 	var compared string
 	if n := m.GetProgress().GetBytesCompared(); n > 0 {
 		compared = cli.HumanBytes(n) + " downloaded for comparison"
@@ -63,7 +55,7 @@ func OtherSyncCounts(m *pb.Sync) string {
 		cli.CountedIf(int(c.GetVerified()), "verified"),
 		cli.CountedIf(int(c.GetRemoved()), removed),
 		cli.CountedIf(int(c.GetRenamed()), renamed),
-		folders,
+		cli.CountedIfAny(c.GetRenamedFolders(), "folder renamed with all its files", "folders renamed with all their files"),
 		compared,
 	)
 	if list != "" {

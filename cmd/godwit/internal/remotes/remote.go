@@ -112,13 +112,8 @@ An empty value removes a setting, and 0 removes a limit.
 }
 
 func newRemoteLs(a *cli.App) *cobra.Command {
-	return new(session.Target).Command(a, &cobra.Command{
-		Use:     "ls",
-		Aliases: []string{"list"},
-		Short:   "List remotes",
-		Example: "  godwit remote ls",
-		Args:    cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
+	cmd := cli.ListCommand("List remotes", "  godwit remote ls")
+	return new(session.Target).Command(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := session.CollectWithWarnings(a, s.Remotes(ctx))
 		if err != nil {
 			return err

@@ -134,6 +134,10 @@ func (c rcloneConfig) section(name string, aliases int) (*rcloneSection, error) 
 		s.web()
 	case "webdav":
 		s.webdav()
+	case "azureblob":
+		s.azure(c.readFile)
+	case "google cloud storage", "gcs":
+		s.google(c.readFile)
 	case "local":
 		s.remote.Url = place.FileURL("/")
 		s.notes = []string{"paths are relative to /, not to the current folder"}
@@ -142,11 +146,7 @@ func (c rcloneConfig) section(name string, aliases int) (*rcloneSection, error) 
 	case "":
 		return nil, errors.New("section has no type")
 	default:
-		convert := rcloneStores[kind]
-		if convert == nil {
-			return nil, fmt.Errorf("unsupported remote type %.30q; use 'rclone serve webdav' to access it", kind)
-		}
-		convert(s, c.readFile)
+		return nil, fmt.Errorf("unsupported remote type %.30q; use 'rclone serve webdav' to access it", kind)
 	}
 	maps.DeleteFunc(s.options, func(key, value string) bool { return value == "" || slices.Contains(irrelevantRcloneKeys, key) })
 	if len(s.options) > 0 {

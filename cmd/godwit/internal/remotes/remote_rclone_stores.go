@@ -8,13 +8,6 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// rcloneStores maps the rclone types of non-S3 object stores to their converters.
-var rcloneStores = map[string]func(*rcloneSection, fileReader){
-	"azureblob":            (*rcloneSection).azure,
-	"google cloud storage": (*rcloneSection).google,
-	"gcs":                  (*rcloneSection).google,
-}
-
 func (s *rcloneSection) azure(readFile fileReader) {
 	s.refuse("client_certificate_path", "username", "msi_object_id", "msi_client_id", "msi_mi_res_id")
 	account := s.take("account")

@@ -194,35 +194,26 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 
 // stateError attaches an error code and a hint to err.
 func stateError(err error) error {
-	if errors.Is(err, statestore.ErrOtherKey) {
-		const advice = "Put the new key first in the key file on every node, send SIGHUP, and run the command again."
-		return &cli.Error{Code: cli.CodeStateInUse, Message: err.Error(), Advice: advice, Err: err}
-	}
-	if errors.Is(err, statestore.ErrNoTeams) {
-		return &cli.Error{
-			Code:    cli.CodeStateCopy,
-			Message: err.Error(),
-			Advice: "Import an earlier backup, or start a node on an empty store and create the namespaces and a token. " +
-				"Then import this backup into that store with --replace, which keeps its namespaces and tokens.",
-			Err: err,
-		}
-	}
-	for code, of := range map[string]error{
-		cli.CodeStateCopy:     statestore.ErrCopy,
-		cli.CodeStateNotEmpty: statestore.ErrNotEmpty,
-		cli.CodeStateInUse:    statestore.ErrInUse,
-		cli.CodeStateMissing:  statestore.ErrNoStore,
-	} {
-		if errors.Is(err, of) {
-			return &cli.Error{Code: code, Message: err.Error(), Advice: stateAdvice[code], Err: err}
+	for _, known := range stateErrors {
+		if errors.Is(err, known.err) {
+			return &cli.Error{Code: known.code, Message: err.Error(), Advice: known.advice, Err: err}
 		}
 	}
 	return err
 }
 
-var stateAdvice = map[string]string{
-	cli.CodeStateNotEmpty: "Use an empty store, or pass --replace to delete the existing records.",
-	cli.CodeStateInUse:    "Stop all nodes that use the store.",
+// stateErrors lists the codes and hints for the errors of a state store. The first match applies.
+var stateErrors = []struct {
+	err          error
+	code, advice string
+}{
+	{statestore.ErrOtherKey, cli.CodeStateInUse, "Put the new key first in the key file on every node, send SIGHUP, and run the command again."},
+	{statestore.ErrNoTeams, cli.CodeStateCopy, "Import an earlier backup, or start a node on an empty store and create the namespaces and a token. " +
+		"Then import this backup into that store with --replace, which keeps its namespaces and tokens."},
+	{statestore.ErrCopy, cli.CodeStateCopy, ""},
+	{statestore.ErrNotEmpty, cli.CodeStateNotEmpty, "Use an empty store, or pass --replace to delete the existing records."},
+	{statestore.ErrInUse, cli.CodeStateInUse, "Stop all nodes that use the store."},
+	{statestore.ErrNoStore, cli.CodeStateMissing, ""},
 }
 
 // printSummary prints a summary of an export or import. It uses standard error if the backup is written to standard

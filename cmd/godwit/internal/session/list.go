@@ -20,6 +20,19 @@ func Collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
 	return all, nil
 }
 
+// First returns at most limit entries of a list; 0 means no limit.
+func First[T any](limit int, list iter.Seq2[T, error]) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		left := limit
+		for one, err := range list {
+			left--
+			if !yield(one, err) || left == 0 {
+				return
+			}
+		}
+	}
+}
+
 // CollectWithWarnings is like Collect, but prints a warning for each entry whose record is unreadable, because a table
 // has no space for the reason.
 func CollectWithWarnings[T interface{ GetError() *pb.Error }](a *cli.App, list iter.Seq2[T, error]) ([]T, error) {

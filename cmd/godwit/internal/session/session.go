@@ -34,9 +34,7 @@ const repeatTimeout = time.Minute
 // Session is an API client connected to either servers or an embedded node.
 type Session struct {
 	*client.Client
-	// Servers are the servers as given by the user; empty for an embedded node.
-	Servers []string
-	app     *cli.App
+	app *cli.App
 	// local sends requests to the node on the data folder. It and background are nil for a session with servers. node
 	// is nil unless that node runs in this process.
 	local      connecthttp.HTTPClient
@@ -100,7 +98,7 @@ func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
 		return nil, err
 	}
 	onTerminal := cli.IsTerminal(a.Stdin) && cli.IsTerminal(a.Stderr)
-	return &Session{Client: c, Servers: t.Servers, app: a, exactIDs: !onTerminal}, nil
+	return &Session{Client: c, app: a, exactIDs: !onTerminal}, nil
 }
 
 func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error) {

@@ -158,10 +158,22 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 
 // Command sets up cmd to call work with a session, and to print in the format that -o selects.
 func (t *Target) Command(a *cli.App, cmd *cobra.Command, work func(context.Context, *Session, []string) error) *cobra.Command {
+	return t.PreparedCommand(a, cmd, func(args []string) ([]string, error) { return args, nil }, work)
+}
+
+// PreparedCommand is like Command, but passes the result of prepare to run. It calls prepare before it opens the
+// session, so that a usage error does not start a node.
+func (t *Target) PreparedCommand[R any](
+	a *cli.App, cmd *cobra.Command, prepare func(args []string) (R, error), run func(context.Context, *Session, R) error,
+) *cobra.Command {
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return t.With(cmd.Context(), a, func(s *Session) error { return work(cmd.Context(), s, args) })
+		request, err := prepare(args)
+		if err != nil {
+			return err
+		}
+		return t.With(cmd.Context(), a, func(s *Session) error { return run(cmd.Context(), s, request) })
 	}
 	return cmd
 }

@@ -28,7 +28,7 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 		}
 	}
 	retries := isTemporary
-	handsOver := r.outlivesCommand()
+	handsOver := r.outlivesCommand() // a current outage is then no reason to fail
 	if handsOver {
 		retries = func(*client.Error) bool { return false }
 	}
@@ -62,10 +62,6 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 		}
 	}
 }
-
-// outlivesCommand reports whether the transfers will run after the command exits, in which case a current outage is no
-// reason for the command to fail.
-func (r *Runner) outlivesCommand() bool { return r.Detached() || r.NoStart }
 
 // chooseCommit returns the repository commit to download files from, or "" if none needs to be pinned.
 func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, continues bool, retries func(*client.Error) bool) (string, error) {

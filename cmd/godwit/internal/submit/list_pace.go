@@ -39,7 +39,7 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 	fits := most == 0 || len(all) <= most || r.InOrder
 	// Create transfers gradually only for a local foreground command. A server needs the whole list to finish it on its
 	// own, and the rest of a piped list would be lost if this command were killed.
-	inForeground := embedded && !r.Detached() && !r.NoStart
+	inForeground := embedded && !r.outlivesCommand()
 	savesWholePipe := r.PipedList && fits
 	paced := inForeground && !savesWholePipe && slices.ContainsFunc(all, (*Request).mayWait)
 	if paced || fits {

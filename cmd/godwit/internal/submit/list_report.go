@@ -41,7 +41,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	sum := results.summary(all)
 	err := r.App.Print(list, func(w io.Writer) {
 		switch {
-		case r.Detached() || r.NoStart:
+		case r.outlivesCommand():
 			printIDs(w, all)
 		case !r.Quiet.Quiet:
 			fmt.Fprintf(w, "%s  %s\n", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
@@ -55,7 +55,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 		return cli.StillRunning(all[lost].err, "job", cli.SameCommand(r.App.Args))
 	case err == nil && sum.Failed > 0 && results.isSingle():
 		return r.explain(cmp.Or(all[0].last, all[0].want.Message()), all[0].failure())
-	case r.Detached() || r.NoStart:
+	case r.outlivesCommand():
 		return cmp.Or(err, someFailed(sum.Failed, total))
 	}
 	return cmp.Or(err, someFailed(sum.Failed+sum.Unfinished, total))

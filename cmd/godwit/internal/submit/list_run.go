@@ -25,10 +25,8 @@ func unfinishedDownloads(ctx context.Context, s *session.Session) iter.Seq[*pb.T
 		PageSize:    session.PageSize,
 	}
 	return func(yield func(*pb.Transfer) bool) {
-		seen := 0
-		for t, err := range s.List(ctx, req) {
-			seen++
-			if err != nil || seen > maxUnfinished || !yield(t) {
+		for t, err := range session.First(maxUnfinished, s.List(ctx, req)) {
+			if err != nil || !yield(t) {
 				return
 			}
 		}

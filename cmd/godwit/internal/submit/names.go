@@ -17,6 +17,7 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
 	"godwit/internal/retry"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -175,18 +176,12 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 // sourceOf returns a download's source with its headers.
 func sourceOf(want *pb.Transfer) place.End {
 	source := place.EndAt(want.GetSource().GetUrl())
-	for _, h := range slices.Concat(want.GetHeaders(), want.GetSource().GetHeaders()) {
-		source.Headers = append(source.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
-	}
+	source.Headers = translate.ToHeaders(slices.Concat(want.GetHeaders(), want.GetSource().GetHeaders()))
 	return source
 }
 
 func responseOf(r *pb.Response) content.Response {
-	response := content.Response{ActualURL: r.GetActualUrl()}
-	for _, h := range r.GetHeaders() {
-		response.Headers = append(response.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
-	}
-	return response
+	return content.Response{ActualURL: r.GetActualUrl(), Headers: translate.ToHeaders(r.GetHeaders())}
 }
 
 func isSilent(e *client.Error) bool { return e.Code == string(errcode.Timeout) }

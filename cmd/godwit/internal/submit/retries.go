@@ -21,14 +21,19 @@ import (
 
 // retryPolicy returns a retry policy based on the transfer's retry limit.
 func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Policy {
-	policy := retry.Policy{Retries: request.DefaultRetries}
-	if want.Retries != nil {
-		policy.Retries = int(want.GetRetries())
-	}
+	policy := retry.Policy{Retries: int(retriesOf(want))}
 	var refusal *client.Error
 	policy.Retryable = func(err error) bool { return errors.As(err, &refusal) && retries(refusal) }
 	policy.Backoff = func(failures int) time.Duration { return max(retry.LikeTransfer(failures), refusal.RetryAfter) }
 	return policy
+}
+
+// retriesOf returns the retry limit of a request.
+func retriesOf(want *pb.Transfer) int32 {
+	if want.Retries == nil {
+		return request.DefaultRetries
+	}
+	return want.GetRetries()
 }
 
 // withRetries calls fn and retries it on failure, printing a message before each retry.

@@ -59,10 +59,8 @@ func DismissWarnings(ctx context.Context, s *session.Session, ended []*pb.Transf
 		NewestFirst:    true,
 	}
 	var settled []string
-	examined := 0
-	for t, err := range s.List(ctx, req) {
-		examined++
-		if err != nil || examined > maxWarnings {
+	for t, err := range session.First(maxWarnings, s.List(ctx, req)) {
+		if err != nil {
 			break
 		}
 		if isWritten(t.GetDestination().GetUrl()) && isWarningObsolete(ctx, s, t) {

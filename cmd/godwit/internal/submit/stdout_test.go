@@ -34,7 +34,7 @@ func TestDeleteDownloadWhileItIsPublished(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = deleteDownload(t.Context(), &session.Session{Client: cl, Servers: []string{server.URL}}, &pb.Transfer{Id: "t"})
+	err = deleteDownload(t.Context(), &session.Session{Client: cl}, &pb.Transfer{Id: "t"})
 	server.Close()
 	if err != nil || len(s.ByID) > 0 {
 		t.Errorf("got error %v and %d transfers, want none", err, len(s.ByID))

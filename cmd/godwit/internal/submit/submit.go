@@ -61,6 +61,9 @@ type Runner struct {
 // Detached reports whether the command exits without waiting for its transfers.
 func (r *Runner) Detached() bool { return r.Target.Detach.On }
 
+// outlivesCommand reports whether the transfers will run after the command exits.
+func (r *Runner) outlivesCommand() bool { return r.Detached() || r.NoStart }
+
 // AddFlags registers the flags that control where transfers run and how the command waits for them.
 func (r *Runner) AddFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
@@ -108,7 +111,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		r.acknowledgeMoves(ctx, s, t)
 		return r.alreadyDone(found, want)
 	}
-	if r.Detached() || r.NoStart {
+	if r.outlivesCommand() {
 		return r.printID(t)
 	}
 	d := progress.NewDisplay(r.App, r.Quiet, 1)
@@ -160,7 +163,7 @@ func (r *Runner) alreadyDone(found *pb.EnsureTransferResponse, want *pb.Transfer
 		why = progress.Unchanged
 	}
 	printed := asSkipped(t)
-	if r.Detached() || r.NoStart {
+	if r.outlivesCommand() {
 		return r.printID(printed)
 	}
 	r.printWarnings(progress.Name(t), t)

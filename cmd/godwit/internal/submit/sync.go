@@ -458,10 +458,7 @@ func (f syncFollower) leave(ctx context.Context, name string) {
 }
 
 func (f syncFollower) resumeCommand(name string) string {
-	if f.rerunCommand != "" {
-		return f.rerunCommand
-	}
-	return f.command("resume", name)
+	return cmp.Or(f.rerunCommand, f.command("resume", name))
 }
 
 func (f syncFollower) command(words ...string) string {
@@ -541,21 +538,15 @@ func syncError(m *pb.Sync) error {
 
 // syncProblems describes why a run is incomplete.
 func syncProblems(m *pb.Sync) string {
-	var failed, unstable, unlisted, kept string
-	if n := int(m.GetCounts().GetUnstable()); n > 0 {
-		unstable = cli.Counted(n, "file is", "files are") + " still changing"
-		if m.GetDoneFile() != "" {
-			unstable += " or waiting for a marker file"
-		}
+	unstable := cli.CountedIfAny(m.GetCounts().GetUnstable(), "file is still changing", "files are still changing")
+	if unstable != "" && m.GetDoneFile() != "" {
+		unstable += " or waiting for a marker file"
 	}
-	if n := int(m.GetCounts().GetFailed()); n > 0 {
-		failed = cli.Counted(n, "file", "files") + " failed"
-	}
-	if n := int(m.GetUnlistedFolders()); n > 0 {
-		unlisted = cli.Counted(n, "folder", "folders") + " could not be listed, created or updated"
-	}
-	if n := int(m.GetPendingDeletions()); n > 0 {
-		kept = cli.Counted(n, "file was", "files were") + " not deleted"
-	}
-	return cli.JoinParts(failed, unstable, unlisted, kept)
+	const unlisted = " could not be listed, created or updated"
+	return cli.JoinParts(
+		cli.CountedIfAny(m.GetCounts().GetFailed(), "file failed", "files failed"),
+		unstable,
+		cli.CountedIfAny(m.GetUnlistedFolders(), "folder"+unlisted, "folders"+unlisted),
+		cli.CountedIfAny(m.GetPendingDeletions(), "file was not deleted", "files were not deleted"),
+	)
 }

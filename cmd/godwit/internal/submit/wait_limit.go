@@ -35,10 +35,7 @@ type waitLimit struct {
 // outage. It returns nil if the command should keep waiting. A limit applies to every kind of outage only if a script
 // lowered --retries: a higher value means that the user wants to wait, and a user at a terminal can fix the problem.
 func (q *ensurer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
-	limit := &waitLimit{retries: request.DefaultRetries, outages: t.GetOutages(), position: progress.Position(t)}
-	if want.Retries != nil {
-		limit.retries = want.GetRetries()
-	}
+	limit := &waitLimit{retries: retriesOf(want), outages: t.GetOutages(), position: progress.Position(t)}
 	switch {
 	case want.GetRetryFor().AsDuration() > 0:
 		return nil
