@@ -40,7 +40,7 @@ func (s *service) BulkTransfers(ctx context.Context, req *pb.BulkTransfersReques
 	}
 	ctx, cancel := s.untilClosing(ctx)
 	defer cancel()
-	done, err := runBulk(ctx, s.engine, job)
+	done, err := runBulk(ctx, s.Engine, job)
 	if err != nil {
 		return nil, stopped(ctx, err)
 	}

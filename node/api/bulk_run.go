@@ -59,11 +59,11 @@ type bulkOutcome struct {
 // runBulk executes a job. It returns an error if the job was aborted.
 func runBulk(ctx context.Context, t bulkEngine, job bulkJob) (bulkOutcome, error) {
 	r := &bulkRun{transfers: t, job: job, out: bulkOutcome{Refused: map[string]*errcode.Error{}}}
-	work := r.selected
+	run := r.selected
 	if len(job.IDs) > 0 {
-		work = func(ctx context.Context) error { return r.each(ctx, job.IDs, r.named) }
+		run = func(ctx context.Context) error { return r.each(ctx, job.IDs, r.named) }
 	}
-	err := work(ctx)
+	err := run(ctx)
 	return r.out, err
 }
 

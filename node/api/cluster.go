@@ -69,7 +69,7 @@ func (s *service) GetNode(ctx context.Context, req *pb.GetNodeRequest) (*pb.Node
 func (s *service) DrainNode(ctx context.Context, req *pb.DrainNodeRequest) (*pb.Node, error) {
 	ctx, cancel := s.untilClosing(ctx)
 	defer cancel()
-	return nodes.call(ctx, req.GetName(), s.cluster.Drain)
+	return nodes.call(ctx, req.GetName(), s.Cluster.Drain)
 }
 
 func (s *service) CordonNode(ctx context.Context, req *pb.CordonNodeRequest) (*pb.Node, error) {
@@ -81,11 +81,11 @@ func (s *service) UncordonNode(ctx context.Context, req *pb.UncordonNodeRequest)
 }
 
 func (s *service) DeleteNode(ctx context.Context, req *pb.DeleteNodeRequest) (*pb.DeleteNodeResponse, error) {
-	return &pb.DeleteNodeResponse{}, nodes.remove(ctx, req.GetName(), s.cluster.RemoveNode)
+	return &pb.DeleteNodeResponse{}, nodes.remove(ctx, req.GetName(), s.Cluster.RemoveNode)
 }
 
 func (s *service) ListHosts(ctx context.Context, _ *pb.ListHostsRequest) (*pb.ListHostsResponse, error) {
-	hosts, err := s.cluster.Hosts(ctx)
+	hosts, err := s.Cluster.Hosts(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func checkNodeName(name string) *errcode.Error {
 
 // members returns all nodes. Callers with the monitor role may see the nodes, but not the ids of their jobs.
 func (s *service) members(ctx context.Context) ([]actors.NodeStatus, error) {
-	members, err := s.cluster.Nodes(ctx)
+	members, err := s.Cluster.Nodes(ctx)
 	if apigate.AccessOf(ctx).CheckAllNamespaces() != nil {
 		members = slices.Clone(members)
 		for i := range members {
@@ -139,7 +139,7 @@ func (s *service) member(ctx context.Context, name string) (actors.NodeStatus, e
 
 func (s *service) cordon(cordoned bool) func(context.Context, string) (actors.NodeStatus, error) {
 	return func(ctx context.Context, name string) (actors.NodeStatus, error) {
-		return s.cluster.Cordon(ctx, name, cordoned)
+		return s.Cluster.Cordon(ctx, name, cordoned)
 	}
 }
 
@@ -148,7 +148,7 @@ const longestOpening = 31 * 24 * time.Hour
 
 func (s *service) ListLinks(context.Context, *pb.ListLinksRequest) (*pb.ListLinksResponse, error) {
 	out := &pb.ListLinksResponse{}
-	for _, l := range s.cluster.Links() {
+	for _, l := range s.Cluster.Links() {
 		out.Links = append(out.Links, translate.ToLink(l))
 	}
 	return out, nil
@@ -167,7 +167,7 @@ func (s *service) OpenLink(ctx context.Context, req *pb.OpenLinkRequest) (*pb.Li
 		by = name + " (" + by + ")"
 	}
 	by = cmp.Or(by, caller.Name(ctx), auth.Anonymous)
-	opened, err := s.cluster.OpenLink(ctx, req.GetName(), d, by)
+	opened, err := s.Cluster.OpenLink(ctx, req.GetName(), d, by)
 	if err != nil {
 		return nil, err
 	}

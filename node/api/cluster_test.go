@@ -192,7 +192,7 @@ func TestWorkOfANodeNeedsTheRightToSeeAllNamespaces(t *testing.T) {
 	if _, body := a.post(t, "ClusterService/GetNode", `{"name":"n1"}`); !strings.Contains(string(body), "transfer payroll") {
 		t.Errorf("root does not see the work in %s", body)
 	}
-	members, err := (&service{cluster: a.cluster}).members(t.Context())
+	members, err := (&service{Config: Config{Cluster: a.cluster}}).members(t.Context())
 	if err != nil || members[0].Finishing != nil {
 		t.Errorf("a caller without that right gets %v, %v", members, err)
 	}

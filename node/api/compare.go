@@ -23,7 +23,7 @@ func (s *service) ComparePlaces(ctx context.Context, req *pb.ComparePlacesReques
 	}
 	counts := &pb.ComparisonCounts{}
 	settings := check.Spec{Spec: spec, OneWay: req.GetOneWay()}
-	return check.Compare(ctx, s.places(ctx), from, to, settings, busy, func(findings []check.Finding) error {
+	return check.Compare(ctx, s.Places(ctx), from, to, settings, busy, func(findings []check.Finding) error {
 		return out.send(&pb.ComparePlacesResponse{Differences: translate.Differences(findings, counts), Counts: counts})
 	})
 }

@@ -31,11 +31,8 @@ func (s *service) CreateCompletionGroup(ctx context.Context, req *pb.CreateCompl
 	}
 	spec.ID = caller.Qualify(ctx, spec.ID)
 	found, isNew, err := s.createCompletion(ctx, spec, &made, req.GetAgain())
-	if e, ok := errors.AsType[*errcode.Error](err); ok {
-		err = translate.CompletionField(e)
-	}
 	if err != nil {
-		return nil, err
+		return nil, inRequest(err, translate.CompletionField)
 	}
 	out := translate.ToCompletion(found)
 	if isNew && made != "" {
@@ -47,10 +44,10 @@ func (s *service) CreateCompletionGroup(ctx context.Context, req *pb.CreateCompl
 // createCompletion creates a completion group, replacing a finished one if again is set. *made is the webhook secret
 // that the node generated for spec, or "". It is cleared if the group keeps an existing secret instead.
 func (s *service) createCompletion(ctx context.Context, spec completion.Spec, made *string, again bool) (actors.Completion, bool, error) {
-	create := s.sets.CreateCompletion
+	create := s.Sets.CreateCompletion
 	unsigned := spec
 	if again {
-		create = s.sets.RecreateCompletion
+		create = s.Sets.RecreateCompletion
 	}
 	if *made == "" {
 		return create(ctx, spec)
@@ -77,7 +74,7 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 }
 
 func (s *service) GetCompletionGroup(ctx context.Context, req *pb.GetCompletionGroupRequest) (*pb.CompletionGroup, error) {
-	return completions.call(ctx, req.GetId(), s.sets.CompletionResult)
+	return completions.call(ctx, req.GetId(), s.Sets.CompletionResult)
 }
 
 func (s *service) ListCompletionGroups(ctx context.Context, req *pb.ListCompletionGroupsRequest) (*pb.ListCompletionGroupsResponse, error) {
@@ -87,16 +84,13 @@ func (s *service) ListCompletionGroups(ctx context.Context, req *pb.ListCompleti
 	}
 	needsAttention := req.GetNeedsAttention()
 	fetch := func(ctx context.Context, after string, limit int) ([]actors.Completion, bool, error) {
-		return s.sets.Completions(ctx, after, limit, needsAttention)
+		return s.Sets.Completions(ctx, after, limit, needsAttention)
 	}
 	keep := func(c actors.Completion) bool {
 		return match(string(c.State.Phase)) && (!needsAttention || (c.Task == nil && c.Attention() != nil))
 	}
 	page, next, err := completions.orderedPage(ctx, s.pages, req, completionOrdering, fetch, keep)
-	if err != nil {
-		return nil, err
-	}
-	return &pb.ListCompletionGroupsResponse{CompletionGroups: page, NextPageToken: next}, nil
+	return &pb.ListCompletionGroupsResponse{CompletionGroups: page, NextPageToken: next}, err
 }
 
 func (s *service) AddTransfers(ctx context.Context, req *pb.AddTransfersRequest) (*pb.CompletionGroup, error) {
@@ -110,25 +104,25 @@ func (s *service) AddTransfers(ctx context.Context, req *pb.AddTransfersRequest)
 		return nil, e
 	}
 	return completions.call(ctx, req.GetId(), func(ctx context.Context, id string) (actors.Completion, error) {
-		return s.sets.AddToCompletion(ctx, id, members)
+		return s.Sets.AddToCompletion(ctx, id, members)
 	})
 }
 
 func (s *service) EnableCompletionGroup(ctx context.Context, req *pb.EnableCompletionGroupRequest) (*pb.CompletionGroup, error) {
-	return completions.call(ctx, req.GetId(), s.sets.EnableCompletion)
+	return completions.call(ctx, req.GetId(), s.Sets.EnableCompletion)
 }
 
 func (s *service) CancelCompletionGroup(ctx context.Context, req *pb.CancelCompletionGroupRequest) (*pb.CompletionGroup, error) {
-	return completions.call(ctx, req.GetId(), s.sets.CancelCompletion)
+	return completions.call(ctx, req.GetId(), s.Sets.CancelCompletion)
 }
 
 func (s *service) RetryCompletionGroup(ctx context.Context, req *pb.RetryCompletionGroupRequest) (*pb.CompletionGroup, error) {
-	return completions.call(ctx, req.GetId(), s.sets.RetryCompletion)
+	return completions.call(ctx, req.GetId(), s.Sets.RetryCompletion)
 }
 
 func (s *service) DeleteCompletionGroup(ctx context.Context, req *pb.DeleteCompletionGroupRequest) (*pb.DeleteCompletionGroupResponse, error) {
 	err := completions.remove(ctx, req.GetId(), func(ctx context.Context, id string) error {
-		return s.sets.DeleteCompletion(ctx, id, req.GetForce())
+		return s.Sets.DeleteCompletion(ctx, id, req.GetForce())
 	})
 	return &pb.DeleteCompletionGroupResponse{}, err
 }

@@ -37,7 +37,7 @@ func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	open := func(offset int64) (io.ReadCloser, error) {
-		return s.engine.Read(ctx, id, actors.ReadOptions{Offset: offset, Tag: content.Tag, PausedTimeout: timeout})
+		return s.Engine.Read(ctx, id, actors.ReadOptions{Offset: offset, Tag: content.Tag, PausedTimeout: timeout})
 	}
 	serveRanges(w, r, content, open, func(err error) { s.refuseContent(ctx, w, r, id, err) })
 }
@@ -49,7 +49,7 @@ func (s *service) describe(ctx context.Context, r *http.Request, id string) (c a
 			return c, 0, errcode.FieldErrorf(errcode.Duration, "wait", "wait time for a paused transfer must be between 0s and 10m")
 		}
 	}
-	c, err = s.engine.Describe(ctx, id, timeout)
+	c, err = s.Engine.Describe(ctx, id, timeout)
 	return c, timeout, err
 }
 
@@ -69,7 +69,7 @@ func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *h
 		status = http.StatusBadRequest // the caller is the source, so this is a client error
 	}
 	if known.Code == errcode.NoResult {
-		if view, err := s.engine.Get(ctx, id); err == nil && view.State.Phase == transfer.PhaseCanceled {
+		if view, err := s.Engine.Get(ctx, id); err == nil && view.State.Phase == transfer.PhaseCanceled {
 			status = http.StatusGone
 		}
 	}

@@ -57,7 +57,7 @@ func (s *service) findFile(ctx context.Context, name string) (backend.Backend, b
 	if !at.Scheme().IsStore() && strings.Contains(at.URL(), "?") {
 		return nil, at, errcode.Invalid(errcode.URLInvalid, "url", "cannot create a link that would expose the URL's query string; download the file and link to that transfer")
 	}
-	b, err := s.places(ctx).Resolve(at)
+	b, err := s.Places(ctx).Resolve(at)
 	return b, at, err
 }
 

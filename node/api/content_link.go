@@ -71,7 +71,7 @@ func (s *service) transferTarget(ctx context.Context, req *pb.LinkContentRequest
 // transferSubject returns the string to sign for a link to the transfer with the given qualified ID. It includes the
 // creation time, so the link is not valid for a later transfer that reuses the ID.
 func (s *service) transferSubject(ctx context.Context, id string) (string, error) {
-	view, err := s.engine.Get(ctx, id)
+	view, err := s.Engine.Get(ctx, id)
 	if err != nil {
 		return "", err
 	}

@@ -53,7 +53,7 @@ func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]b
 		return nil, e
 	}
 	content := &sentContent{body: body, digests: digests}
-	view, err := s.streams.Supply(r.Context(), id, content, r.ContentLength)
+	view, err := s.Streams.Supply(r.Context(), id, content, r.ContentLength)
 	if err != nil {
 		return nil, cmp.Or(content.err, err)
 	}

@@ -38,10 +38,8 @@ func (s *service) AcknowledgeTransfer(ctx context.Context, req *pb.AcknowledgeTr
 }
 
 func (s *service) DeleteTransfer(ctx context.Context, req *pb.DeleteTransferRequest) (*pb.DeleteTransferResponse, error) {
-	if _, err := s.command(ctx, req.GetId(), transfer.Purge{Named: true}, ""); err != nil {
-		return nil, err
-	}
-	return &pb.DeleteTransferResponse{}, nil
+	_, err := s.command(ctx, req.GetId(), transfer.Purge{Named: true}, "")
+	return &pb.DeleteTransferResponse{}, err
 }
 
 func (s *service) CancelTransfer(ctx context.Context, req *pb.CancelTransferRequest) (*pb.Transfer, error) {
@@ -87,7 +85,7 @@ func (s *service) checkNewURL(ctx context.Context, id, url string) error {
 	if e != nil {
 		return e
 	}
-	now, err := s.engine.Get(ctx, id)
+	now, err := s.Engine.Get(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -101,8 +99,8 @@ func (s *service) join(ctx context.Context, id, group string) (*pb.Transfer, err
 		return nil, e
 	}
 	id = caller.Qualify(ctx, id)
-	if _, err := s.sets.AddToCompletion(ctx, caller.Qualify(ctx, group), []string{id}); err != nil {
+	if _, err := s.Sets.AddToCompletion(ctx, caller.Qualify(ctx, group), []string{id}); err != nil {
 		return nil, err
 	}
-	return answer(s.engine.Get(ctx, id))
+	return answer(s.Engine.Get(ctx, id))
 }

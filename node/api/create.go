@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"strconv"
 	"time"
 
@@ -28,15 +27,12 @@ func (s *service) CreateTransfer(ctx context.Context, req *pb.CreateTransferRequ
 		return nil, e
 	}
 	if e := s.chooseName(ctx, w); e != nil {
-		return nil, translate.WithField(e, "transfer.")
+		return nil, transferField(e)
 	}
 	start := req.Start == nil || req.GetStart()
 	view, err := s.create(ctx, w, start, req.GetReplace())
-	if e, ok := errors.AsType[*errcode.Error](err); ok {
-		err = translate.WithField(e, "transfer.")
-	}
 	if err != nil {
-		return nil, err
+		return nil, inRequest(err, transferField)
 	}
 	return w.show(view), nil
 }
@@ -56,23 +52,23 @@ func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (*
 	if err != nil || !view.NotJoined || w.deferJoin {
 		return view, err
 	}
-	return view, s.sets.AddMember(ctx, w.CompletionGroup, w.ID)
+	return view, s.Sets.AddMember(ctx, w.CompletionGroup, w.ID)
 }
 
 // createOrFind creates a transfer, or returns the existing transfer with the same id unless its result is missing or
 // was modified.
 func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bool) (view *record.View, err error) {
 	if w.autoName && !w.ReplaceOtherURL {
-		unlock := s.engine.LockName(w.Destination.Qualified())
+		unlock := s.Engine.LockName(w.Destination.Qualified())
 		defer unlock()
 		if err := s.checkName(ctx, w, replace); err != nil {
 			return nil, err
 		}
 	}
 	if replace {
-		view, err = s.engine.Replace(ctx, w.Spec, start)
+		view, err = s.Engine.Replace(ctx, w.Spec, start)
 	} else {
-		view, _, err = s.engine.Create(ctx, w.Spec, start)
+		view, _, err = s.Engine.Create(ctx, w.Spec, start)
 	}
 	// A request with a derived ID gets another transfer if necessary; see [service.EnsureTransfer].
 	if err != nil || view.State.Phase != transfer.PhaseCompleted || w.HasDerivedID() {
@@ -88,7 +84,7 @@ func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bo
 	if w.CompletionGroup != "" && w.OfApplication() && !view.State.Acknowledged.IsZero() {
 		return view, nil
 	}
-	err = s.engine.CheckResult(ctx, w.Spec, view, w.readUntil)
+	err = s.Engine.CheckResult(ctx, w.Spec, view, w.readUntil)
 	// If an application's download completed but its file is gone or changed, download it again. The user may have
 	// moved the file while the application was closed, and an error would stop the application on every start, before
 	// it could acknowledge the transfer. Members of a completion group are not recreated, because the group has already
@@ -96,8 +92,8 @@ func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bo
 	isSingleDownload := w.Direction != request.Upload && w.CompletionGroup == ""
 	mayPurge := w.OfApplication() && isSingleDownload
 	if errcode.Has(err, errcode.IDConflict) && mayPurge {
-		if _, err = s.engine.Command(ctx, w.ID, transfer.Purge{Named: true}, ""); err == nil {
-			view, _, err = s.engine.Create(ctx, w.Spec, start)
+		if _, err = s.Engine.Command(ctx, w.ID, transfer.Purge{Named: true}, ""); err == nil {
+			view, _, err = s.Engine.Create(ctx, w.Spec, start)
 		}
 	}
 	return view, err
@@ -166,14 +162,14 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer) (*wanted, *errcode
 	}
 	spec.CreatedBy = caller.Name(ctx)
 	spec.CreatedByUser = caller.User(ctx)
-	if s.traces {
+	if s.Traces {
 		spec.Traceparent = actors.NormalizeTraceparent(header.Get("Traceparent"))
 	}
 	if spec.ID == "" {
-		spec.ID = s.engine.NewID(ctx)
+		spec.ID = s.Engine.NewID(ctx)
 	}
 	if spec.Stream {
-		url, e := s.streams.NewSpoolURL(ctx)
+		url, e := s.Streams.NewSpoolURL(ctx)
 		if e != nil {
 			return nil, e
 		}
@@ -188,10 +184,10 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer) (*wanted, *errcode
 		spec.Resolver.Secret = w.generated.Resolver
 	}
 	if spec.Webhook, w.generated.Webhook, e = s.receiver(ctx, id, t.GetWebhook()); e != nil {
-		return nil, translate.WithField(e, "transfer.")
+		return nil, transferField(e)
 	}
 	if e = request.NormalizeInPlace(spec); e != nil {
-		return nil, translate.WithField(e, "transfer.")
+		return nil, transferField(e)
 	}
 	spec.NameLater = t.GetNameLater() && spec.CanNameLater()
 	w.queueIfUnavailable = queuesIfUnavailable(t)
@@ -209,8 +205,8 @@ func queuesIfUnavailable(t *pb.Transfer) bool {
 
 // setDefaultRetryFor applies the node's default retry duration to a transfer or template that has no retry settings.
 func (s *service) setDefaultRetryFor(t *pb.Transfer) {
-	if s.retryFor > 0 && t != nil && t.Retries == nil && t.GetRetryFor() == nil {
-		t.RetryFor = durationpb.New(s.retryFor)
+	if s.RetryFor > 0 && t != nil && t.Retries == nil && t.GetRetryFor() == nil {
+		t.RetryFor = durationpb.New(s.RetryFor)
 	}
 }
 

@@ -43,12 +43,11 @@ func (s *service) CreateTransfers(ctx context.Context, req *pb.CreateTransfersRe
 	results := make([]*pb.CreateTransferResult, len(all))
 	err = s.forEachWanted(auth.WithSharedLookups(ctx), all, refusals, func(ctx context.Context, i int) error {
 		view, err := s.create(ctx, all[i], start, false)
-		if e, ok := errors.AsType[*errcode.Error](err); ok {
-			return translate.WithField(e, "transfer.")
-		} else if err == nil {
-			results[i] = &pb.CreateTransferResult{Transfer: all[i].show(view)}
+		if err != nil {
+			return inRequest(err, transferField)
 		}
-		return err
+		results[i] = &pb.CreateTransferResult{Transfer: all[i].show(view)}
+		return nil
 	})
 	for i, e := range refusals {
 		if e != nil {
@@ -92,14 +91,14 @@ func (s *service) createWorkers(ctx context.Context, all []*wanted, refusals []*
 			continue
 		}
 		seen[w.Group] = true
-		if g, err := s.sets.Group(ctx, w.Group); err == nil && (g.State.Spec.Limit == 1 || g.State.Spec.StrictOrder) {
+		if g, err := s.Sets.Group(ctx, w.Group); err == nil && (g.State.Spec.Limit == 1 || g.State.Spec.StrictOrder) {
 			return 1
 		}
 	}
 	switch {
-	case s.slots == 1:
+	case s.Slots == 1:
 		return 1
-	case s.localState:
+	case s.LocalState:
 		return parallelLocalCreates
 	}
 	return parallelCreates
@@ -127,7 +126,7 @@ func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, brief boo
 	}
 	panics.ForEach(ctx, parallelNames, unnamed, func(_, i int) {
 		if e := s.chooseName(ctx, all[i]); e != nil {
-			errs[i] = translate.WithField(e, "transfer.")
+			errs[i] = transferField(e)
 		}
 	})
 	refusals := make([]*pb.Error, len(asked))
@@ -159,7 +158,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, refusals []*pb
 		}
 	}
 	for more := len(writers) > 0; more; {
-		page, err := s.engine.List(ctx, query)
+		page, err := s.Engine.List(ctx, query)
 		if err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func (s *service) EnsureTransfer(ctx context.Context, req *pb.EnsureTransferRequ
 		return nil, e
 	}
 	if e := s.chooseName(ctx, w); e != nil {
-		return nil, translate.WithField(e, "transfer.")
+		return nil, transferField(e)
 	}
 	call, err := s.newEnsureCall(ctx, req.GetOptions(), w)
 	if err != nil {
@@ -83,7 +83,7 @@ type ensureCall struct {
 
 // newEnsureCall prepares a call. It ignores nil transfers.
 func (s *service) newEnsureCall(ctx context.Context, m *pb.EnsureOptions, all ...*wanted) (*ensureCall, error) {
-	inBackground := sync.OnceValue(s.backgroundTransfers)
+	inBackground := sync.OnceValue(s.BackgroundTransfers)
 	options := actors.EnsureOptions{
 		Start:        m == nil || m.Start == nil || m.GetStart(),
 		Detached:     m.GetDetached(),
@@ -105,7 +105,7 @@ func (s *service) newEnsureCall(ctx context.Context, m *pb.EnsureOptions, all ..
 		}
 		specs = append(specs, &w.Spec)
 	}
-	ensurer, err := s.engine.NewEnsurer(ctx, specs, options)
+	ensurer, err := s.Engine.NewEnsurer(ctx, specs, options)
 	return &ensureCall{service: s, ensurer: ensurer, start: options.Start}, err
 }
 
@@ -146,13 +146,13 @@ func (c *ensureCall) ensure(ctx context.Context, w *wanted) (*pb.EnsureTransferR
 	to.deferJoin = true // an earlier transfer joins only if it is chosen, because one that was canceled would fail the group
 	done, err := c.ensurer.Ensure(ctx, &w.Spec, w.ifExists, to)
 	if errcode.Has(err, errcode.DestExists) && w.autoName { // the user cannot know that another URL has that name
-		err = cmp.Or(c.engine.CheckName(ctx, w.Spec), err)
+		err = cmp.Or(c.Engine.CheckName(ctx, w.Spec), err)
 	}
 	if err != nil {
-		return nil, translate.WithField(backend.AsError(err), "transfer.")
+		return nil, transferField(backend.AsError(err))
 	}
 	if done.View.NotJoined {
-		if err := c.sets.AddMember(ctx, w.CompletionGroup, done.View.State.Spec.ID); err != nil {
+		if err := c.Sets.AddMember(ctx, w.CompletionGroup, done.View.State.Spec.ID); err != nil {
 			return nil, err
 		}
 	}
@@ -198,7 +198,7 @@ func (s *submitter) Submit(ctx context.Context, spec *request.Spec, replace bool
 
 // Command implements [actors.Submitter].
 func (s *submitter) Command(ctx context.Context, id string, ev transfer.Event) (*record.View, error) {
-	return s.engine.Command(ctx, id, ev, "")
+	return s.Engine.Command(ctx, id, ev, "")
 }
 
 // Cancel implements [actors.Submitter].

@@ -105,7 +105,7 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 		return e
 	}
 	if req.GetIdentify() {
-		return retry.Do(ctx, busy, func() error { return identify(ctx, s.places(ctx), at, send) })
+		return retry.Do(ctx, busy, func() error { return identify(ctx, s.Places(ctx), at, send) })
 	}
 	opts := backend.ListOptions{
 		Recursive:     req.GetRecursive(),
@@ -116,7 +116,7 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 		FollowOutside: req.GetFollowOutside(),
 		OmitBroken:    true,
 	}
-	backends := s.places(ctx)
+	backends := s.Places(ctx)
 	opts.Skip = backends.Hidden(at.URL())
 	if opts.FollowLinks { // a symlink may point to the node's own files
 		opts.Unfollowed = filetree.RefusedIn(backends, filetree.AsFolder(at).URL())

@@ -57,7 +57,7 @@ func (w *wanted) needsName() bool { return !w.folder.IsZero() || w.NameLater }
 // reuseName copies the file name from an existing transfer with the same ID, and reports whether it did so. The source
 // is not queried again, because it might now suggest a different name or none at all.
 func (s *service) reuseName(ctx context.Context, w *wanted) (found bool, e *errcode.Error) {
-	view, err := s.engine.Get(ctx, w.ID)
+	view, err := s.Engine.Get(ctx, w.ID)
 	if errcode.Has(err, errcode.NotFound) {
 		return false, nil
 	} else if err != nil {
@@ -87,7 +87,7 @@ func (s *service) nameOf(ctx context.Context, w *wanted) (string, *errcode.Error
 		ctx, cancel = context.WithDeadline(ctx, w.nameUntil)
 		defer cancel()
 	}
-	offered, err := s.engine.AskName(ctx, w.Spec)
+	offered, err := s.Engine.AskName(ctx, w.Spec)
 	if err != nil && w.CanNameLater() && (!time.Now().Before(w.nameUntil) || sourceMayRecover(backend.AsError(err))) {
 		w.NameLater = true
 		w.KeepOtherURL = !w.ReplaceOtherURL
@@ -108,9 +108,9 @@ func sourceMayRecover(e *errcode.Error) bool { return e.Code.Retryable() && !nee
 // checkName rejects a transfer whose destination already holds a file from a different source, unless the request is a
 // repeat of an existing transfer.
 func (s *service) checkName(ctx context.Context, w *wanted, replace bool) error {
-	err := s.engine.CheckName(ctx, w.Spec)
+	err := s.Engine.CheckName(ctx, w.Spec)
 	if err != nil && !replace {
-		if _, missing := s.engine.Get(ctx, w.ID); missing == nil {
+		if _, missing := s.Engine.Get(ctx, w.ID); missing == nil {
 			return nil
 		}
 	}

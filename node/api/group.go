@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 
 	"godwit/actors"
 	"godwit/internal/caller"
@@ -24,26 +23,20 @@ func (s *service) CreateGroup(ctx context.Context, req *pb.CreateGroupRequest) (
 		return nil, e
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
-	found, _, err := s.sets.CreateGroup(ctx, spec)
-	if e, ok := errors.AsType[*errcode.Error](err); ok {
-		err = translate.GroupField(e)
-	}
+	found, _, err := s.Sets.CreateGroup(ctx, spec)
 	if err != nil {
-		return nil, err
+		return nil, inRequest(err, translate.GroupField)
 	}
 	return translate.ToGroup(found), nil
 }
 
 func (s *service) GetGroup(ctx context.Context, req *pb.GetGroupRequest) (*pb.Group, error) {
-	return groups.call(ctx, req.GetName(), s.sets.Group)
+	return groups.call(ctx, req.GetName(), s.Sets.Group)
 }
 
 func (s *service) ListGroups(ctx context.Context, req *pb.ListGroupsRequest) (*pb.ListGroupsResponse, error) {
-	page, next, err := groups.orderedPage(ctx, s.pages, req, groupOrdering, s.sets.Groups, func(actors.Group) bool { return true })
-	if err != nil {
-		return nil, err
-	}
-	return &pb.ListGroupsResponse{Groups: page, NextPageToken: next}, nil
+	page, next, err := groups.orderedPage(ctx, s.pages, req, groupOrdering, s.Sets.Groups, func(actors.Group) bool { return true })
+	return &pb.ListGroupsResponse{Groups: page, NextPageToken: next}, err
 }
 
 func (s *service) UpdateGroup(ctx context.Context, req *pb.UpdateGroupRequest) (*pb.Group, error) {
@@ -73,12 +66,12 @@ func (s *service) MoveTransfer(ctx context.Context, req *pb.MoveTransferRequest)
 }
 
 func (s *service) DeleteGroup(ctx context.Context, req *pb.DeleteGroupRequest) (*pb.DeleteGroupResponse, error) {
-	return &pb.DeleteGroupResponse{}, groups.remove(ctx, req.GetName(), s.sets.DeleteGroup)
+	return &pb.DeleteGroupResponse{}, groups.remove(ctx, req.GetName(), s.Sets.DeleteGroup)
 }
 
 func (s *service) changeGroup(ctx context.Context, name string, change group.Change, etag string) (*pb.Group, error) {
 	return groups.call(ctx, name, func(ctx context.Context, name string) (actors.Group, error) {
-		return s.sets.ChangeGroup(ctx, name, change, etag)
+		return s.Sets.ChangeGroup(ctx, name, change, etag)
 	})
 }
 

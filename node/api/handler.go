@@ -114,28 +114,14 @@ func New(cfg Config) http.Handler {
 	if cfg.Called == nil {
 		cfg.Called = func(string, string, time.Duration) {}
 	}
+	if cfg.BackgroundTransfers == nil {
+		cfg.BackgroundTransfers = func() map[string]bool { return nil }
+	}
 	svc := &service{
-		engine:  cfg.Engine,
-		cluster: cfg.Cluster,
-		sets:    cfg.Sets,
-		spooler: cfg.Spooler,
-		streams: cfg.Streams,
-		places:  cfg.Places,
-		remotes: cfg.Remotes,
-		mounts:  cfg.RootsRespond,
+		Config:  cfg,
 		pages:   pageTokens{keys: cfg.SigningKeys},
 		secrets: webhookSecrets{keys: cfg.WebhookKeys, ofTransfer: cfg.SecretsOf},
 		names:   translate.Names{Commands: cfg.Commands, Channels: cfg.Channels},
-		traces:  cfg.Traces,
-		closing: cfg.Closing,
-		log:     cfg.Logger,
-
-		serviceRuns:         cfg.ServiceRuns,
-		localState:          cfg.LocalState,
-		noService:           cfg.NoService,
-		retryFor:            cfg.RetryFor,
-		slots:               cfg.Slots,
-		backgroundTransfers: cfg.backgroundTransfers,
 	}
 	guard := apigate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	closed, services := routes(cfg, svc, guard)
@@ -175,7 +161,7 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 	service := func(name string, register func(*connect.Server)) {
 		services = append(services, name)
 		serve("/"+name+"/", func() http.Handler {
-			server := connect.NewServer(interceptor{svc, cfg.Called, cfg.StoreError}.wrap, apigate.Interceptor{CheckOptions: cfg.CheckOptions}.Wrap)
+			server := connect.NewServer(svc.intercept, apigate.Interceptor{CheckOptions: cfg.CheckOptions}.Wrap)
 			register(server)
 			rpc := mount(server,
 				connecthttp.WithCodecs(connectproto.NewBinaryCodec(), translate.JSONCodec{}),
@@ -197,24 +183,18 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 		service(godwitv1connect.RemoteServiceName, func(s *connect.Server) { godwitv1connect.RegisterRemoteServiceHandler(s, svc) })
 	}
 	if cfg.Syncs != nil {
-		service(godwitv1connect.SyncServiceName, func(s *connect.Server) {
-			godwitv1connect.RegisterSyncServiceHandler(s, syncService{svc, cfg.Syncs})
-		})
+		service(godwitv1connect.SyncServiceName, func(s *connect.Server) { godwitv1connect.RegisterSyncServiceHandler(s, syncService{svc}) })
 	}
 	if cfg.Warm != nil {
-		service(godwitv1connect.WarmServiceName, func(s *connect.Server) {
-			godwitv1connect.RegisterWarmServiceHandler(s, warmService{svc, cfg.Warm})
-		})
+		service(godwitv1connect.WarmServiceName, func(s *connect.Server) { godwitv1connect.RegisterWarmServiceHandler(s, svc) })
 	}
 	if cfg.Teams != nil {
-		service(godwitv1connect.TeamServiceName, func(s *connect.Server) {
-			godwitv1connect.RegisterTeamServiceHandler(s, teamService{cfg.Teams, cfg.Roots, cfg.Tokens != nil, cfg.ClusterID})
-		})
+		service(godwitv1connect.TeamServiceName, func(s *connect.Server) { godwitv1connect.RegisterTeamServiceHandler(s, svc) })
 	}
 	serve("PUT "+ContentPath, func() http.Handler {
 		return guard.Authorize(apigate.PutContent, http.HandlerFunc(svc.putContent))
 	})
-	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard, cfg.Syncs) })
+	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard) })
 	for _, name := range []string{grpcreflect.ReflectV1ServiceName, grpcreflect.ReflectV1AlphaServiceName} {
 		serve("/"+name+"/", func() http.Handler { return guard.Authorize(apigate.Description, reflection(services, cfg.Closing)) })
 	}
@@ -261,11 +241,4 @@ func onDemand(make func() http.Handler) http.Handler {
 func serveDescription(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/yaml")
 	_, _ = w.Write(openapi.Document)
-}
-
-func (cfg Config) backgroundTransfers() map[string]bool {
-	if cfg.BackgroundTransfers == nil {
-		return nil
-	}
-	return cfg.BackgroundTransfers()
 }

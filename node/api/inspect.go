@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 
 	"google.golang.org/protobuf/proto"
 
@@ -42,9 +41,9 @@ func (s *service) InspectSource(ctx context.Context, req *pb.InspectSourceReques
 		spec, e = request.Normalize(spec)
 	}
 	if e != nil {
-		return nil, translate.WithField(e, "transfer.")
+		return nil, transferField(e)
 	}
-	found, err := s.engine.Inspect(ctx, spec.In(caller.Namespace(ctx)), content.Validator{ETag: req.GetEtag(), LastModified: req.GetLastModified()}, read)
+	found, err := s.Engine.Inspect(ctx, spec.In(caller.Namespace(ctx)), content.Validator{ETag: req.GetEtag(), LastModified: req.GetLastModified()}, read)
 	if err != nil {
 		return nil, err
 	}
@@ -72,26 +71,23 @@ func (s *service) FindResult(ctx context.Context, req *pb.FindResultRequest) (*p
 		return nil, e
 	}
 	if e := s.chooseName(ctx, w); e != nil {
-		return nil, translate.WithField(e, "transfer.")
+		return nil, transferField(e)
 	}
 	var found actors.FoundResult
 	var err error
 	if req.GetDestinationOnly() {
-		found, err = s.engine.FindIntact(ctx, w.Spec)
+		found, err = s.Engine.FindIntact(ctx, w.Spec)
 	} else {
-		found, err = s.engine.FindResult(ctx, w.Spec, req.GetAdopt())
+		found, err = s.Engine.FindResult(ctx, w.Spec, req.GetAdopt())
 	}
 	// Without an ETag, the existing file was matched only by name, size and date, so it could have come from a
 	// different URL. Do not treat it as up to date if it did.
 	lacksTag := found.Current != nil && found.Current.State.Gen.Validator.ETag == ""
-	if lacksTag && w.autoName && s.engine.CheckName(ctx, w.Spec) != nil {
+	if lacksTag && w.autoName && s.Engine.CheckName(ctx, w.Spec) != nil {
 		found.Current = nil
 	}
-	if e, ok := errors.AsType[*errcode.Error](err); ok {
-		err = translate.WithField(e, "transfer.")
-	}
 	if err != nil {
-		return nil, err
+		return nil, inRequest(err, transferField)
 	}
 	out := &pb.FindResultResponse{SourceChanged: &found.SourceChanged}
 	if found.Current != nil {

@@ -18,27 +18,19 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// interceptor wraps every call. It converts errors to API errors, ends streams when the node stops,
-// and reports the duration of each call.
-type interceptor struct {
-	*service
-	// called receives the name of the method and its error code, which is "" on success.
-	called     func(method, code string, took time.Duration)
-	storeError func() string
-}
-
-// wrap is a [connect.ServerInterceptor].
-func (i interceptor) wrap(next connect.ServerFunc) connect.ServerFunc {
-	next = i.recovering(next)
+// intercept is the [connect.ServerInterceptor] of every call. It converts errors to API errors, ends streams when the
+// node stops, and reports the duration of each call.
+func (s *service) intercept(next connect.ServerFunc) connect.ServerFunc {
+	next = s.recovering(next)
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		began := time.Now()
 		if spec.StreamType != connect.StreamTypeUnary {
-			ctx, cancel := i.untilClosing(ctx)
+			ctx, cancel := s.untilClosing(ctx)
 			defer cancel()
-			return i.ended(ctx, spec, began, keptAlive(ctx, spec, stream, next))
+			return s.ended(ctx, spec, began, keptAlive(ctx, spec, stream, next))
 		}
 		held := &heldResponse{ServerStream: stream}
-		if err := i.ended(ctx, spec, began, next(ctx, spec, held)); err != nil {
+		if err := s.ended(ctx, spec, began, next(ctx, spec, held)); err != nil {
 			return err
 		}
 		return stream.Send(held.message)
@@ -58,15 +50,15 @@ func (h *heldResponse) Send(message any) error {
 	return nil
 }
 
-func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Time, err error) error {
+func (s *service) ended(ctx context.Context, spec connect.Spec, began time.Time, err error) error {
 	method := path.Base(spec.Procedure)
 	code := ""
 	if err != nil {
-		failure := i.failure(ctx, method, i.explainOutage(spec, err))
+		failure := s.failure(ctx, method, s.explainOutage(spec, err))
 		code = failure.Code().String()
 		err = failure
 	}
-	i.called(method, code, time.Since(began))
+	s.Called(method, code, time.Since(began))
 	return err
 }
 
@@ -87,7 +79,7 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 			return broken // the client is gone
 		}
 		if ctx.Err() == nil {
-			s.log.ErrorContext(ctx, "API call failed", slog.String("method", method), slog.Any("error", err))
+			s.Logger.ErrorContext(ctx, "API call failed", slog.String("method", method), slog.Any("error", err))
 			event.Fail(&errcode.Error{Code: errcode.Internal})
 		}
 	}
@@ -103,7 +95,7 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 // owns the job and will never release it, so retrying is pointless. If the service has crashed, the error stays
 // temporary, because its lease will expire.
 func (s *service) ownedByService(err error) error {
-	if s.serviceRuns == nil || !errcode.Has(err, errcode.NotOwner) || !s.serviceRuns() {
+	if s.ServiceRuns == nil || !errcode.Has(err, errcode.NotOwner) || !s.ServiceRuns() {
 		return err
 	}
 	return errcode.Errorf(errcode.NeedsServer, "job is managed by the service running on this data folder")
@@ -114,7 +106,7 @@ func (s *service) recovering(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) (err error) {
 		defer func() {
 			if reason := recover(); reason != nil {
-				panics.Recovered(reason).Log(s.log, "API call panicked", slog.String("procedure", spec.Procedure))
+				panics.Recovered(reason).Log(s.Logger, "API call panicked", slog.String("procedure", spec.Procedure))
 				err = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 			}
 		}()

@@ -27,7 +27,7 @@ func (s *service) ListTransfers(ctx context.Context, req *pb.ListTransfersReques
 	if err != nil {
 		return nil, err
 	}
-	page, err := s.engine.List(ctx, query)
+	page, err := s.Engine.List(ctx, query)
 	if err != nil {
 		return nil, err
 	}

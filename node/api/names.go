@@ -19,16 +19,13 @@ func (s syncService) NameSync(ctx context.Context, req *pb.NameSyncRequest) (*pb
 		return nil, e
 	}
 	noSecret := func(string) string { return "" }
-	spec, _, e := s.names.ToSyncSpec(req.GetSync(), s.places(ctx), noSecret)
+	spec, _, e := s.names.ToSyncSpec(req.GetSync(), s.Places(ctx), noSecret)
 	if e != nil {
 		return nil, e
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
-	name, err := s.syncs.Name(ctx, &spec, req.GetCommand())
-	if err != nil {
-		return nil, err
-	}
-	return &pb.NameSyncResponse{Name: name}, nil
+	name, err := s.Syncs.Name(ctx, &spec, req.GetCommand())
+	return &pb.NameSyncResponse{Name: name}, err
 }
 
 func (s *service) CompareNames(ctx context.Context, req *pb.CompareNamesRequest) (*pb.CompareNamesResponse, error) {
@@ -40,15 +37,12 @@ func (s *service) CompareNames(ctx context.Context, req *pb.CompareNamesRequest)
 		return nil, errcode.Invalid(errcode.URLScheme, "folder.url", "folder must be local or on an SFTP, FTP or WebDAV server")
 	}
 	at = filetree.AsFolder(at)
-	b, err := resolveAllowed(s.places(ctx), at)
+	b, err := resolveAllowed(s.Places(ctx), at)
 	if err != nil {
 		return nil, err
 	}
 	same, err := filemove.SameName(ctx, filemove.File{Backend: b, At: at}, req.GetName(), req.GetOther())
-	if err != nil {
-		return nil, err
-	}
-	return &pb.CompareNamesResponse{Same: same}, nil
+	return &pb.CompareNamesResponse{Same: same}, err
 }
 
 func checkFileName(name, field string) *errcode.Error {

@@ -15,9 +15,9 @@ import (
 var unknownOutcome = lazyregexp.New(` and may or may not have taken effect|; check \w+ current state to see whether the request took effect`)
 
 // explainOutage adds the state store's last error to the error of a call that got no response.
-func (i interceptor) explainOutage(spec connect.Spec, err error) error {
+func (s *service) explainOutage(spec connect.Spec, err error) error {
 	e, ok := errors.AsType[*errcode.Error](err)
-	if !ok || i.storeError == nil {
+	if !ok || s.StoreError == nil {
 		return err
 	}
 	if e.Code != errcode.StoreUnavailable && e.Code != errcode.ShuttingDown {
@@ -28,7 +28,7 @@ func (i interceptor) explainOutage(spec connect.Spec, err error) error {
 	if spec.IdempotencyLevel == connect.IdempotencyNoSideEffects || spec.StreamType == connect.StreamTypeServer {
 		explained.Message = unknownOutcome().ReplaceAllString(e.Message, "")
 	}
-	if cause := i.storeError(); cause != "" && !strings.Contains(e.Message, cause) {
+	if cause := s.StoreError(); cause != "" && !strings.Contains(e.Message, cause) {
 		explained.Message += "; last state store error: " + cause
 	}
 	return &explained

@@ -27,7 +27,7 @@ func TestExplainOutage(t *testing.T) {
 		{"error of the store", read, errcode.Errorf(errcode.StoreUnavailable, cause), 0, 1},
 		{"other error", read, record.NotFound("t"), 0, 0},
 	} {
-		got := interceptor{storeError: func() string { return cause }}.explainOutage(c.spec, c.err)
+		got := (&service{Config: Config{StoreError: func() string { return cause }}}).explainOutage(c.spec, c.err)
 		if !errcode.Has(got, c.err.Code) || strings.Count(got.Error(), "effect") != c.outcome || strings.Count(got.Error(), cause) != c.causes {
 			t.Errorf("%s: %v", c.name, got)
 		}

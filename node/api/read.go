@@ -24,7 +24,7 @@ func (s *service) ReadTransfer(ctx context.Context, req *pb.ReadTransferRequest,
 	if req.GetOffset() < 0 {
 		return errcode.FieldErrorf(errcode.SizeInvalid, "offset", "offset must not be negative")
 	}
-	body, err := s.engine.Read(ctx, id, actors.ReadOptions{
+	body, err := s.Engine.Read(ctx, id, actors.ReadOptions{
 		Offset:        req.GetOffset(),
 		PausedTimeout: actors.NoTimeout,
 	})

@@ -15,7 +15,7 @@ import (
 )
 
 // Remotes stores remotes. Its methods work in the namespace of their context, and take plain
-// (unqualified) names. *node.RemoteRegistry implements it.
+// (unqualified) names.
 type Remotes interface {
 	backend.Remotes
 	Create(ctx context.Context, r remote.Remote) (remote.Remote, error)
@@ -34,19 +34,16 @@ func (s *service) CreateRemote(ctx context.Context, req *pb.CreateRemoteRequest)
 	if e != nil {
 		return nil, e
 	}
-	return remoteKind.call(ctx, wanted.Name, func(ctx context.Context, _ string) (remote.Remote, error) { return s.remotes.Create(ctx, wanted) })
+	return remoteKind.call(ctx, wanted.Name, func(ctx context.Context, _ string) (remote.Remote, error) { return s.Remotes.Create(ctx, wanted) })
 }
 
 func (s *service) GetRemote(ctx context.Context, req *pb.GetRemoteRequest) (*pb.Remote, error) {
-	return remoteKind.call(ctx, req.GetName(), s.remotes.Get)
+	return remoteKind.call(ctx, req.GetName(), s.Remotes.Get)
 }
 
 func (s *service) ListRemotes(ctx context.Context, req *pb.ListRemotesRequest) (*pb.ListRemotesResponse, error) {
-	page, next, err := remoteKind.page(ctx, s.pages, req, s.remotes.List, func(remote.Remote) bool { return true })
-	if err != nil {
-		return nil, err
-	}
-	return &pb.ListRemotesResponse{Remotes: page, NextPageToken: next}, nil
+	page, next, err := remoteKind.page(ctx, s.pages, req, s.Remotes.List, func(remote.Remote) bool { return true })
+	return &pb.ListRemotesResponse{Remotes: page, NextPageToken: next}, err
 }
 
 func (s *service) UpdateRemote(ctx context.Context, req *pb.UpdateRemoteRequest) (*pb.Remote, error) {
@@ -55,13 +52,13 @@ func (s *service) UpdateRemote(ctx context.Context, req *pb.UpdateRemoteRequest)
 		return nil, e
 	}
 	return remoteKind.call(ctx, req.GetRemote().GetName(), func(ctx context.Context, name string) (remote.Remote, error) {
-		return s.remotes.Update(ctx, name, set, slices.Contains(req.GetUpdateMask().GetPaths(), "secret"))
+		return s.Remotes.Update(ctx, name, set, slices.Contains(req.GetUpdateMask().GetPaths(), "secret"))
 	})
 }
 
 func (s *service) DeleteRemote(ctx context.Context, req *pb.DeleteRemoteRequest) (*pb.DeleteRemoteResponse, error) {
 	return &pb.DeleteRemoteResponse{}, remoteKind.remove(ctx, req.GetName(), func(ctx context.Context, name string) error {
-		return s.remotes.Delete(ctx, name, req.GetForce())
+		return s.Remotes.Delete(ctx, name, req.GetForce())
 	})
 }
 
@@ -102,8 +99,8 @@ func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool,
 	if e := remote.RefuseSignature(m.GetUrl(), field); e != nil {
 		return nil, e
 	}
-	if s.mounts != nil && place.SchemeOf(m.GetUrl()).IsLocal() {
-		if err := s.mounts(ctx); err != nil { // the access checks would hang on an unresponsive file root
+	if s.RootsRespond != nil && place.SchemeOf(m.GetUrl()).IsLocal() {
+		if err := s.RootsRespond(ctx); err != nil { // the access checks would hang on an unresponsive file root
 			return nil, backend.AsError(err)
 		}
 	}
@@ -118,10 +115,10 @@ func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool,
 	e := place.CheckRemoteName(name)
 	switch {
 	case e != nil:
-	case s.remotes == nil:
+	case s.Remotes == nil:
 		e = remote.NotFound(name)
 	default:
-		_, e = backend.Allowed(ctx, s.remotes, name, func(r *remote.Remote) (e *errcode.Error) {
+		_, e = backend.Allowed(ctx, s.Remotes, name, func(r *remote.Remote) (e *errcode.Error) {
 			resolved, e = translate.InRemote(m, r, write)
 			return e
 		})

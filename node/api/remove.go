@@ -38,7 +38,7 @@ func (s *service) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest, s
 	spec.SortFirst = req.GetSortFirst()
 	selection := remove.Selection{At: at, Spec: spec, Wildcard: wildcard.Filter, Recursive: req.GetRecursive(), Busy: busy}
 	plan := func(ctx context.Context, send func(*pb.Entry) error) error {
-		return selection.Plan(ctx, s.places(ctx), func(info backend.Info, failure error) error {
+		return selection.Plan(ctx, s.Places(ctx), func(info backend.Info, failure error) error {
 			return send(translate.PlannedEntry(info, failure))
 		})
 	}
@@ -62,7 +62,7 @@ func (s *service) RemoveEntries(ctx context.Context, req *pb.RemoveEntriesReques
 		}
 		planned[i] = translate.ToInfo(entry)
 	}
-	failures, err := remove.Entries(ctx, s.places(ctx), at, spec, planned)
+	failures, err := remove.Entries(ctx, s.Places(ctx), at, spec, planned)
 	event := audit.From(ctx)
 	event.AddDetail("url", place.RedactLocation(at.URL())) // log the resolved URL, not the caller's spelling
 	removed := 0

@@ -12,10 +12,10 @@ import (
 )
 
 // plain returns the handler for the REST GET routes. It forwards requests to calls, the handler for all API methods.
-func (s *service) plain(calls http.Handler, guard apigate.Guard, syncs Syncs) http.Handler {
+func (s *service) plain(calls http.Handler, guard apigate.Guard) http.Handler {
 	var streams rest.Syncs
-	if syncs != nil {
-		streams = syncService{s, syncs}
+	if s.Syncs != nil {
+		streams = syncService{s}
 	}
 	gets := rest.New(rest.Config{
 		Calls:       calls,

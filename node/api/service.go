@@ -2,8 +2,7 @@ package api
 
 import (
 	"context"
-	"log/slog"
-	"time"
+	"errors"
 
 	"connectrpc.com/connect/v2"
 
@@ -13,37 +12,17 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer"
+	"godwit/transfer/errcode"
 )
 
-// service implements TransferService on an Engine, ClusterService on a Cluster, and the services of
-// groups and tasks on Sets. The methods are documented in protos/godwit/v1. A service is used by
-// many goroutines and holds no state except for the number of watchers.
+// service implements the services of the API. The methods are documented in protos/godwit/v1. A service is used by many
+// goroutines and holds no state except for the number of watchers.
 type service struct {
-	engine  Engine
-	cluster Cluster
-	sets    Sets
-	spooler Spooler
-	streams Streams
-	places  Places
-	// mounts is [Config.RootsRespond].
-	mounts  func(context.Context) error
-	remotes Remotes
-	pages   pageTokens
-	secrets webhookSecrets
-	names   translate.Names
-	traces  bool
-	// localState is [Config.LocalState], and noService is [Config.NoService].
-	localState bool
-	noService  bool
-	closing    <-chan struct{}
-	log        *slog.Logger
-	watchers   apigate.Watchers
-
-	serviceRuns func() bool
-	retryFor    time.Duration
-	slots       int
-	// backgroundTransfers is [Config.BackgroundTransfers], or a function that returns nil.
-	backgroundTransfers func() map[string]bool
+	Config
+	pages    pageTokens
+	secrets  webhookSecrets
+	names    translate.Names
+	watchers apigate.Watchers
 }
 
 var _ godwitv1connect.TransferServiceHandler = (*service)(nil)
@@ -64,12 +43,23 @@ func answer(view *record.View, err error) (*pb.Transfer, error) {
 	return translate.ToMessage(view), nil
 }
 
+// inRequest uses rename to replace the field name in an engine's error with its path in the request.
+func inRequest(err error, rename func(*errcode.Error) *errcode.Error) error {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
+		return rename(e)
+	}
+	return err
+}
+
+// transferField rewrites an error's field name to its path in a request that has a transfer.
+func transferField(e *errcode.Error) *errcode.Error { return translate.WithField(e, "transfer.") }
+
 func (s *service) GetTransfer(ctx context.Context, req *pb.GetTransferRequest) (*pb.Transfer, error) {
 	id, e := transferID(ctx, req.GetId())
 	if e != nil {
 		return nil, e
 	}
-	return answer(s.engine.Get(ctx, id))
+	return answer(s.Engine.Get(ctx, id))
 }
 
 func (s *service) ExplainTransfer(ctx context.Context, req *pb.ExplainTransferRequest) (*pb.ExplainTransferResponse, error) {
@@ -77,7 +67,7 @@ func (s *service) ExplainTransfer(ctx context.Context, req *pb.ExplainTransferRe
 	if e != nil {
 		return nil, e
 	}
-	view, reasons, err := s.engine.Explain(ctx, id)
+	view, reasons, err := s.Engine.Explain(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -93,11 +83,11 @@ func (s *service) command(ctx context.Context, id string, ev transfer.Event, eta
 	if e != nil {
 		return nil, e
 	}
-	return answer(s.engine.Command(ctx, id, ev, etag))
+	return answer(s.Engine.Command(ctx, id, ev, etag))
 }
 
 func (s *service) GetSummary(ctx context.Context, _ *pb.GetSummaryRequest) (*pb.Summary, error) {
-	found, err := s.engine.Summary(ctx)
+	found, err := s.Engine.Summary(ctx)
 	if err != nil {
 		return nil, err
 	}

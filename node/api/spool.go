@@ -25,7 +25,7 @@ type Spooler interface {
 
 func (s *service) SpoolSource(ctx context.Context, stream godwitv1connect.TransferServiceSpoolSourceServerStream) (*pb.SpoolSourceResponse, error) {
 	content := &spooled{stream: stream}
-	url, size, err := s.spooler.Spool(ctx, content)
+	url, size, err := s.Spooler.Spool(ctx, content)
 	if err = cmp.Or(content.err, err); err != nil {
 		return nil, err
 	}

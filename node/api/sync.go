@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
@@ -81,10 +80,7 @@ type Syncs interface {
 }
 
 // syncService implements SyncService.
-type syncService struct {
-	*service
-	syncs Syncs
-}
+type syncService struct{ *service }
 
 var _ godwitv1connect.SyncServiceHandler = syncService{}
 
@@ -109,21 +105,18 @@ func (s syncService) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) 
 	if e := s.resolveSync(ctx, req.GetSync()); e != nil {
 		return nil, e
 	}
-	spec, secret, e := s.names.ToSyncSpec(req.GetSync(), s.places(ctx), func(name string) string { return s.webhookSecret(ctx, caller.Qualify(ctx, name)) })
+	spec, secret, e := s.names.ToSyncSpec(req.GetSync(), s.Places(ctx), func(name string) string { return s.webhookSecret(ctx, caller.Qualify(ctx, name)) })
 	if e != nil {
 		return nil, e
 	}
 	req.Sync.Checksums = nil // spec has its own copy, and the map can take 70 MiB
-	if err := syncio.CheckNewSync(ctx, s.places(ctx), &spec, source); err != nil {
+	if err := syncio.CheckNewSync(ctx, s.Places(ctx), &spec, source); err != nil {
 		return nil, err
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
 	state, err := s.create(ctx, &spec, req)
-	if e, ok := errors.AsType[*errcode.Error](err); ok {
-		err = translate.SyncField(e)
-	}
 	if err != nil {
-		return nil, err
+		return nil, inRequest(err, translate.SyncField)
 	}
 	m := startedSync.show(state)
 	if secret != "" && m.GetWebhook() != nil {
@@ -135,7 +128,7 @@ func (s syncService) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) 
 // webhookSecret generates the secret for the webhook of a sync.
 func (s syncService) webhookSecret(ctx context.Context, name string) string {
 	return s.secrets.generate("webhook of sync "+name, func() string {
-		state, err := s.syncs.Get(ctx, name)
+		state, err := s.Syncs.Get(ctx, name)
 		if err != nil || state.Spec.Task == nil {
 			return ""
 		}
@@ -180,7 +173,7 @@ func (s syncService) get(ctx context.Context, name string) (*syncs.State, error)
 	if e := plan.CheckName(name); e != nil {
 		return nil, e
 	}
-	return s.syncs.Get(ctx, caller.Qualify(ctx, name))
+	return s.Syncs.Get(ctx, caller.Qualify(ctx, name))
 }
 
 // detailed returns the message for a run. If the run is finished, the message includes its failures.
@@ -191,9 +184,9 @@ func (s syncService) detailed(ctx context.Context, state *syncs.State, run *sync
 	}
 	ofRun := *state
 	ofRun.Runs = []syncs.Run{*run}
-	failures, err := s.syncs.Failures(ctx, &ofRun)
+	failures, err := s.Syncs.Failures(ctx, &ofRun)
 	if err != nil { // the counts still show the failures
-		s.log.WarnContext(ctx, "failed to read sync report", slog.String("sync", m.GetName()), slog.Any("error", err))
+		s.Logger.WarnContext(ctx, "failed to read sync report", slog.String("sync", m.GetName()), slog.Any("error", err))
 	}
 	m.Failures = translate.ToSyncFailures(caller.Namespace(ctx), failures)
 	return m
@@ -218,7 +211,7 @@ func (s syncService) ExplainSync(ctx context.Context, req *pb.ExplainSyncRequest
 	run := state.Current()
 	var limits []string
 	if run != nil && run.Status == syncs.StatusRunning {
-		limits = s.syncs.SyncLimits(ctx, state.Spec.Name)
+		limits = s.Syncs.SyncLimits(ctx, state.Spec.Name)
 	}
 	return &pb.ExplainSyncResponse{
 		Sync:    s.detailed(ctx, state, run),
@@ -241,13 +234,10 @@ func (s syncService) ListSyncs(ctx context.Context, req *pb.ListSyncsRequest) (*
 		listed = syncWithNamespace
 		out.AllNamespaces = new(true)
 	}
-	out.Syncs, out.NextPageToken, err = listed.orderedPage(ctx, s.pages, req, syncOrdering, s.syncs.List, func(state *syncs.State) bool {
+	out.Syncs, out.NextPageToken, err = listed.orderedPage(ctx, s.pages, req, syncOrdering, s.Syncs.List, func(state *syncs.State) bool {
 		return !state.Draft && wanted(syncKind.show(state).GetStatus().String())
 	})
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
+	return out, err
 }
 
 func (s syncService) RunSync(ctx context.Context, req *pb.RunSyncRequest) (*pb.Sync, error) {
@@ -257,25 +247,25 @@ func (s syncService) RunSync(ctx context.Context, req *pb.RunSyncRequest) (*pb.S
 }
 
 func (s syncService) PauseSync(ctx context.Context, req *pb.PauseSyncRequest) (*pb.Sync, error) {
-	return syncKind.call(ctx, req.GetName(), s.syncs.Pause)
+	return syncKind.call(ctx, req.GetName(), s.Syncs.Pause)
 }
 
 func (s syncService) ResumeSync(ctx context.Context, req *pb.ResumeSyncRequest) (*pb.Sync, error) {
 	if req.GetFollowed() {
-		return startedSync.call(ctx, req.GetName(), s.syncs.Continue)
+		return startedSync.call(ctx, req.GetName(), s.Syncs.Continue)
 	}
-	return startedSync.call(ctx, req.GetName(), s.syncs.Resume)
+	return startedSync.call(ctx, req.GetName(), s.Syncs.Resume)
 }
 
 func (s syncService) CancelSync(ctx context.Context, req *pb.CancelSyncRequest) (*pb.Sync, error) {
-	return syncKind.call(ctx, req.GetName(), s.syncs.Cancel)
+	return syncKind.call(ctx, req.GetName(), s.Syncs.Cancel)
 }
 
 func (s syncService) ApproveSync(ctx context.Context, req *pb.ApproveSyncRequest) (*pb.Sync, error) {
 	return startedSync.call(ctx, req.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		approve := s.syncs.Approve
+		approve := s.Syncs.Approve
 		if req.GetOnlyDeletions() {
-			approve = s.syncs.ApproveOnly
+			approve = s.Syncs.ApproveOnly
 		}
 		state, err := approve(ctx, name, int64(req.GetRun()))
 		if err != nil {
@@ -291,12 +281,12 @@ func (s syncService) ApproveSync(ctx context.Context, req *pb.ApproveSyncRequest
 
 func (s syncService) AcknowledgeSync(ctx context.Context, req *pb.AcknowledgeSyncRequest) (*pb.Sync, error) {
 	return syncKind.call(ctx, req.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		return s.syncs.Acknowledge(ctx, name, int64(req.GetRun()))
+		return s.Syncs.Acknowledge(ctx, name, int64(req.GetRun()))
 	})
 }
 
 func (s syncService) DeleteSync(ctx context.Context, req *pb.DeleteSyncRequest) (*pb.DeleteSyncResponse, error) {
-	return &pb.DeleteSyncResponse{}, syncKind.remove(ctx, req.GetName(), s.syncs.Delete)
+	return &pb.DeleteSyncResponse{}, syncKind.remove(ctx, req.GetName(), s.Syncs.Delete)
 }
 
 func (s syncService) WatchSync(ctx context.Context, req *pb.WatchSyncRequest, stream godwitv1connect.SyncServiceWatchSyncServerStream) error {
@@ -313,7 +303,7 @@ func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, se
 	var last *pb.Sync
 	number := int64(req.GetRun())
 	for pause := firstSyncPoll; ; pause = min(pause*5/4, waitingSyncPoll) {
-		ended := s.syncs.NextEnd()
+		ended := s.Syncs.NextEnd()
 		state, err := s.get(ctx, req.GetName())
 		if err != nil {
 			return err
@@ -365,18 +355,18 @@ func (s syncService) Report(ctx context.Context, req *pb.ListSyncEntriesRequest,
 	run := int64(req.GetRun())
 	switch {
 	case req.GetOnlyChanges():
-		return sendSyncEntries(ctx, s.syncs.Changes(ctx, name, run, string(req.GetAfter()), only), send)
+		return sendSyncEntries(ctx, s.Syncs.Changes(ctx, name, run, string(req.GetAfter()), only), send)
 	case len(req.GetAfter()) > 0:
 		return errcode.Invalid(errcode.Filter, "after", "can only be used with onlyChanges")
 	}
-	return sendSyncEntries(ctx, s.syncs.Report(ctx, name, run, only), send)
+	return sendSyncEntries(ctx, s.Syncs.Report(ctx, name, run, only), send)
 }
 
 func (s syncService) VerifySync(ctx context.Context, req *pb.VerifySyncRequest, stream godwitv1connect.SyncServiceVerifySyncServerStream) error {
 	if e := plan.CheckName(req.GetName()); e != nil {
 		return e
 	}
-	return sendSyncEntries(ctx, s.syncs.Verify(ctx, caller.Qualify(ctx, req.GetName()), req.GetContent()), stream.Send)
+	return sendSyncEntries(ctx, s.Syncs.Verify(ctx, caller.Qualify(ctx, req.GetName()), req.GetContent()), stream.Send)
 }
 
 func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]plan.Entry, error], send func(*pb.ListSyncEntriesResponse) error) error {

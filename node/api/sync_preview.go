@@ -14,13 +14,13 @@ import (
 
 func (s syncService) create(ctx context.Context, spec *plan.Spec, req *pb.CreateSyncRequest) (*syncs.State, error) {
 	if req.GetPreview() == nil {
-		return s.syncs.Create(ctx, spec, req.GetReplace(), req.GetRun())
+		return s.Syncs.Create(ctx, spec, req.GetReplace(), req.GetRun())
 	}
 	preview, e := previewOf(ctx, req.GetPreview(), req.GetRun() && !spec.DryRun)
 	if e != nil {
 		return nil, e
 	}
-	return s.syncs.CreateBound(ctx, spec, req.GetReplace(), preview)
+	return s.Syncs.CreateBound(ctx, spec, req.GetReplace(), preview)
 }
 
 func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncRequest) (*syncs.State, error) {
@@ -31,22 +31,22 @@ func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncReques
 	case req.GetKeepOrder() && hasOptions:
 		return nil, errcode.Invalid(errcode.Field, "keepOrder", "keepOrder cannot be used with other options")
 	case req.GetKeepOrder():
-		return s.syncs.Repeat(ctx, name)
+		return s.Syncs.Repeat(ctx, name)
 	case req.GetFailed() && len(req.GetFiles()) > 0:
 		return nil, errcode.Invalid(errcode.Filter, "failed", "fields \"failed\" and \"files\" are mutually exclusive")
 	case req.GetPreview() == nil && req.GetFailed():
-		return s.syncs.RunFailed(ctx, name, req.GetDryRun(), nil)
+		return s.Syncs.RunFailed(ctx, name, req.GetDryRun(), nil)
 	case req.GetPreview() == nil:
-		return s.syncs.Run(ctx, name, req.GetDryRun(), req.GetFiles()...)
+		return s.Syncs.Run(ctx, name, req.GetDryRun(), req.GetFiles()...)
 	}
 	preview, e := previewOf(ctx, req.GetPreview(), !req.GetDryRun() && len(req.GetFiles()) == 0)
 	if e != nil {
 		return nil, e
 	}
 	if req.GetFailed() {
-		return s.syncs.RunFailed(ctx, name, false, &preview)
+		return s.Syncs.RunFailed(ctx, name, false, &preview)
 	}
-	return s.syncs.RunBound(ctx, name, preview)
+	return s.Syncs.RunBound(ctx, name, preview)
 }
 
 // previewOf validates a request's reference to an earlier dry run, and returns that run's ID. whole reports whether the

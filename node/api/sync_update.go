@@ -22,7 +22,7 @@ func (s syncService) UpdateSync(ctx context.Context, req *pb.UpdateSyncRequest) 
 	audit.From(ctx).AddDetail("changed", strings.Join(req.GetUpdateMask().GetPaths(), ","))
 	var secret string
 	res, err := syncKind.call(ctx, req.GetSync().GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		return s.syncs.Update(ctx, name, func(old *plan.Spec) (*plan.Spec, error) {
+		return s.Syncs.Update(ctx, name, func(old *plan.Spec) (*plan.Spec, error) {
 			spec, err := s.updated(ctx, old, req)
 			if err == nil && needsSecret(req) {
 				secret = s.signWebhook(ctx, old, spec)
@@ -46,7 +46,7 @@ func (s syncService) UpdateSync(ctx context.Context, req *pb.UpdateSyncRequest) 
 func (s syncService) updated(ctx context.Context, old *plan.Spec, req *pb.UpdateSyncRequest) (*plan.Spec, error) {
 	// Only an embedded node allows changing the proxy variables. On a shared service, another user could steal the
 	// stored credentials by setting a proxy.
-	if slices.Equal(req.GetUpdateMask().GetPaths(), []string{"proxy_variables"}) && s.noService {
+	if slices.Equal(req.GetUpdateMask().GetPaths(), []string{"proxy_variables"}) && s.NoService {
 		return translate.WithProxyVariables(old, req.GetSync().GetTemplate().GetNetwork())
 	}
 	values := translate.WithFoldersOf(old, req.GetSync())
@@ -61,7 +61,7 @@ func (s syncService) updated(ctx context.Context, old *plan.Spec, req *pb.Update
 	if old.RemoveSource { // already accepted as a move, possibly from a symlinked folder
 		source += "."
 	}
-	return &spec, syncio.CheckNewSync(ctx, s.places(ctx), &spec, source)
+	return &spec, syncio.CheckNewSync(ctx, s.Places(ctx), &spec, source)
 }
 
 func needsSecret(req *pb.UpdateSyncRequest) bool {

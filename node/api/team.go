@@ -14,19 +14,10 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// teamService implements TeamService.
-type teamService struct {
-	teams *auth.Registry
-	roots func(namespace string) []string
-	// authenticates reports whether authentication is enabled on the node.
-	authenticates bool
-	clusterID     func() string
-}
+var _ godwitv1connect.TeamServiceHandler = (*service)(nil)
 
-var _ godwitv1connect.TeamServiceHandler = teamService{}
-
-func (t teamService) GetCaller(ctx context.Context, _ *pb.GetCallerRequest) (*pb.Caller, error) {
-	snapshot, err := t.teams.Current(ctx)
+func (s *service) GetCaller(ctx context.Context, _ *pb.GetCallerRequest) (*pb.Caller, error) {
+	snapshot, err := s.Teams.Current(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -42,11 +33,11 @@ func (t teamService) GetCaller(ctx context.Context, _ *pb.GetCallerRequest) (*pb
 	if access.User != "" {
 		m.User = new(access.User)
 	}
-	if t.clusterID != nil {
-		m.ClusterId = t.clusterID()
+	if s.ClusterID != nil {
+		m.ClusterId = s.ClusterID()
 	}
 	if slices.Contains(m.GetMethods(), "PlaceService/ListEntries") {
-		m.Roots = t.roots(access.Namespace)
+		m.Roots = s.Roots(access.Namespace)
 	}
 	return m, nil
 }
@@ -55,11 +46,11 @@ func selectable(access apigate.Access, snapshot *auth.Snapshot) []string {
 	return slices.DeleteFunc(snapshot.Names(), func(name string) bool { return !access.MaySelect(name) })
 }
 
-func (t teamService) CreateNamespace(ctx context.Context, req *pb.CreateNamespaceRequest) (*pb.Namespace, error) {
-	return t.teams.CreateNamespace(ctx, req.GetNamespace())
+func (s *service) CreateNamespace(ctx context.Context, req *pb.CreateNamespaceRequest) (*pb.Namespace, error) {
+	return s.Teams.CreateNamespace(ctx, req.GetNamespace())
 }
 
-func (t teamService) GetNamespace(ctx context.Context, req *pb.GetNamespaceRequest) (*pb.Namespace, error) {
+func (s *service) GetNamespace(ctx context.Context, req *pb.GetNamespaceRequest) (*pb.Namespace, error) {
 	name := req.GetName()
 	if e := namespace.CheckName(name); e != nil {
 		return nil, e
@@ -67,15 +58,15 @@ func (t teamService) GetNamespace(ctx context.Context, req *pb.GetNamespaceReque
 	if !apigate.AccessOf(ctx).MaySelect(name) {
 		return nil, auth.NamespaceNotFound(name)
 	}
-	snapshot, err := t.teams.Latest(ctx)
+	snapshot, err := s.Teams.Latest(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return snapshot.Namespace(name)
 }
 
-func (t teamService) ListNamespaces(ctx context.Context, _ *pb.ListNamespacesRequest) (*pb.ListNamespacesResponse, error) {
-	snapshot, err := t.teams.Latest(ctx)
+func (s *service) ListNamespaces(ctx context.Context, _ *pb.ListNamespacesRequest) (*pb.ListNamespacesResponse, error) {
+	snapshot, err := s.Teams.Latest(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,12 +81,12 @@ func (t teamService) ListNamespaces(ctx context.Context, _ *pb.ListNamespacesReq
 	return out, nil
 }
 
-func (t teamService) UpdateNamespace(ctx context.Context, req *pb.UpdateNamespaceRequest) (*pb.Namespace, error) {
-	return t.teams.UpdateNamespace(ctx, req.GetNamespace(), req.GetUpdateMask().GetPaths())
+func (s *service) UpdateNamespace(ctx context.Context, req *pb.UpdateNamespaceRequest) (*pb.Namespace, error) {
+	return s.Teams.UpdateNamespace(ctx, req.GetNamespace(), req.GetUpdateMask().GetPaths())
 }
 
-func (t teamService) DeleteNamespace(ctx context.Context, req *pb.DeleteNamespaceRequest) (*pb.DeleteNamespaceResponse, error) {
-	return &pb.DeleteNamespaceResponse{}, t.teams.DeleteNamespace(ctx, req.GetName())
+func (s *service) DeleteNamespace(ctx context.Context, req *pb.DeleteNamespaceRequest) (*pb.DeleteNamespaceResponse, error) {
+	return &pb.DeleteNamespaceResponse{}, s.Teams.DeleteNamespace(ctx, req.GetName())
 }
 
 // changeScope returns the scope of the tokens and bindings that a call may remove.
@@ -112,38 +103,38 @@ func listScope(ctx context.Context) auth.Scope {
 	return changeScope(ctx)
 }
 
-func (t teamService) CreateToken(ctx context.Context, req *pb.CreateTokenRequest) (*pb.Token, error) {
+func (s *service) CreateToken(ctx context.Context, req *pb.CreateTokenRequest) (*pb.Token, error) {
 	access := apigate.AccessOf(ctx)
 	switch role := auth.Role(req.GetRole()); {
-	case !t.authenticates:
+	case s.Tokens == nil:
 		return nil, errcode.Errorf(errcode.TokenInvalid, "cannot create token: authentication is disabled on this server; start the server with --api-token-file")
 	case role.OfCluster() && access.Role != auth.Root:
 		return nil, errcode.Errorf(errcode.Denied, "%s has role %s and can only grant the viewer, writer and admin roles", access.Name, access.Role)
 	}
-	return t.teams.CreateToken(ctx, access.Namespace, access.Name, req)
+	return s.Teams.CreateToken(ctx, access.Namespace, access.Name, req)
 }
 
-func (t teamService) ListTokens(ctx context.Context, _ *pb.ListTokensRequest) (*pb.ListTokensResponse, error) {
-	snapshot, err := t.teams.Latest(ctx)
+func (s *service) ListTokens(ctx context.Context, _ *pb.ListTokensRequest) (*pb.ListTokensResponse, error) {
+	snapshot, err := s.Teams.Latest(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return &pb.ListTokensResponse{Tokens: snapshot.Tokens(listScope(ctx))}, nil
 }
 
-func (t teamService) RevokeToken(ctx context.Context, req *pb.RevokeTokenRequest) (*pb.RevokeTokenResponse, error) {
-	return &pb.RevokeTokenResponse{}, t.teams.RevokeToken(ctx, changeScope(ctx), req.GetName())
+func (s *service) RevokeToken(ctx context.Context, req *pb.RevokeTokenRequest) (*pb.RevokeTokenResponse, error) {
+	return &pb.RevokeTokenResponse{}, s.Teams.RevokeToken(ctx, changeScope(ctx), req.GetName())
 }
 
-func (t teamService) CreateBinding(ctx context.Context, req *pb.CreateBindingRequest) (*pb.Binding, error) {
+func (s *service) CreateBinding(ctx context.Context, req *pb.CreateBindingRequest) (*pb.Binding, error) {
 	if req.GetBinding() == nil {
 		return nil, translate.Missing("binding")
 	}
-	return t.teams.CreateBinding(ctx, apigate.AccessOf(ctx).Namespace, req.GetBinding())
+	return s.Teams.CreateBinding(ctx, apigate.AccessOf(ctx).Namespace, req.GetBinding())
 }
 
-func (t teamService) ListBindings(ctx context.Context, _ *pb.ListBindingsRequest) (*pb.ListBindingsResponse, error) {
-	snapshot, err := t.teams.Latest(ctx)
+func (s *service) ListBindings(ctx context.Context, _ *pb.ListBindingsRequest) (*pb.ListBindingsResponse, error) {
+	snapshot, err := s.Teams.Latest(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -151,6 +142,6 @@ func (t teamService) ListBindings(ctx context.Context, _ *pb.ListBindingsRequest
 }
 
 // DeleteBinding finds a binding in any namespace unless the call names one, because ids are unique.
-func (t teamService) DeleteBinding(ctx context.Context, req *pb.DeleteBindingRequest) (*pb.DeleteBindingResponse, error) {
-	return &pb.DeleteBindingResponse{}, t.teams.DeleteBinding(ctx, listScope(ctx), req.GetId())
+func (s *service) DeleteBinding(ctx context.Context, req *pb.DeleteBindingRequest) (*pb.DeleteBindingResponse, error) {
+	return &pb.DeleteBindingResponse{}, s.Teams.DeleteBinding(ctx, listScope(ctx), req.GetId())
 }

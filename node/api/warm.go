@@ -2,12 +2,10 @@ package api
 
 import (
 	"context"
-	"errors"
 
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
-	"godwit/transfer/errcode"
 	"godwit/transfer/warm"
 )
 
@@ -25,13 +23,7 @@ type WarmSets interface {
 	DeleteWarmSet(ctx context.Context, name string) error
 }
 
-// warmService implements WarmService.
-type warmService struct {
-	*service
-	sets WarmSets
-}
-
-var _ godwitv1connect.WarmServiceHandler = warmService{}
+var _ godwitv1connect.WarmServiceHandler = (*service)(nil)
 
 var (
 	warmSets     = ownedKind(warm.CheckName, func(s warm.State) string { return s.Spec.Name }, translate.ToWarmSet)
@@ -42,7 +34,7 @@ var (
 	})
 )
 
-func (s warmService) CreateWarmSet(ctx context.Context, req *pb.CreateWarmSetRequest) (*pb.WarmSet, error) {
+func (s *service) CreateWarmSet(ctx context.Context, req *pb.CreateWarmSetRequest) (*pb.WarmSet, error) {
 	if e := s.resolveRemotes(ctx, req.GetWarmSet().GetDownload(), "warmSet.download."); e != nil {
 		return nil, e
 	}
@@ -54,12 +46,9 @@ func (s warmService) CreateWarmSet(ctx context.Context, req *pb.CreateWarmSetReq
 		return nil, e
 	}
 	secret := translate.NewSecret()
-	made, used, err := s.sets.CreateWarmSet(ctx, spec, req.GetReplace(), secret)
-	if e, ok := errors.AsType[*errcode.Error](err); ok {
-		err = translate.WarmField(e)
-	}
+	made, used, err := s.Warm.CreateWarmSet(ctx, spec, req.GetReplace(), secret)
 	if err != nil {
-		return nil, err
+		return nil, inRequest(err, translate.WarmField)
 	}
 	out := warmSetsOnly.show(made)
 	if used {
@@ -68,12 +57,12 @@ func (s warmService) CreateWarmSet(ctx context.Context, req *pb.CreateWarmSetReq
 	return out, nil
 }
 
-func (s warmService) GetWarmSet(ctx context.Context, req *pb.GetWarmSetRequest) (*pb.WarmSet, error) {
+func (s *service) GetWarmSet(ctx context.Context, req *pb.GetWarmSetRequest) (*pb.WarmSet, error) {
 	var limits []string
 	res, err := warmSets.call(ctx, req.GetName(), func(ctx context.Context, name string) (warm.State, error) {
-		set, err := s.sets.WarmSet(ctx, name)
+		set, err := s.Warm.WarmSet(ctx, name)
 		if err == nil && set.Running && req.GetExplain() {
-			limits = s.sets.WarmLimits(ctx, &set)
+			limits = s.Warm.WarmLimits(ctx, &set)
 		}
 		return set, err
 	})
@@ -84,18 +73,15 @@ func (s warmService) GetWarmSet(ctx context.Context, req *pb.GetWarmSetRequest) 
 	return res, nil
 }
 
-func (s warmService) ListWarmSets(ctx context.Context, req *pb.ListWarmSetsRequest) (*pb.ListWarmSetsResponse, error) {
-	page, next, err := warmSetsOnly.page(ctx, s.pages, req, s.sets.WarmSets, func(warm.State) bool { return true })
-	if err != nil {
-		return nil, err
-	}
-	return &pb.ListWarmSetsResponse{WarmSets: page, NextPageToken: next}, nil
+func (s *service) ListWarmSets(ctx context.Context, req *pb.ListWarmSetsRequest) (*pb.ListWarmSetsResponse, error) {
+	page, next, err := warmSetsOnly.page(ctx, s.pages, req, s.Warm.WarmSets, func(warm.State) bool { return true })
+	return &pb.ListWarmSetsResponse{WarmSets: page, NextPageToken: next}, err
 }
 
-func (s warmService) RunWarmSet(ctx context.Context, req *pb.RunWarmSetRequest) (*pb.WarmSet, error) {
-	return warmSetsOnly.call(ctx, req.GetName(), s.sets.RunWarmSet)
+func (s *service) RunWarmSet(ctx context.Context, req *pb.RunWarmSetRequest) (*pb.WarmSet, error) {
+	return warmSetsOnly.call(ctx, req.GetName(), s.Warm.RunWarmSet)
 }
 
-func (s warmService) DeleteWarmSet(ctx context.Context, req *pb.DeleteWarmSetRequest) (*pb.DeleteWarmSetResponse, error) {
-	return &pb.DeleteWarmSetResponse{}, warmSets.remove(ctx, req.GetName(), s.sets.DeleteWarmSet)
+func (s *service) DeleteWarmSet(ctx context.Context, req *pb.DeleteWarmSetRequest) (*pb.DeleteWarmSetResponse, error) {
+	return &pb.DeleteWarmSetResponse{}, warmSets.remove(ctx, req.GetName(), s.Warm.DeleteWarmSet)
 }

@@ -49,7 +49,7 @@ func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, sen
 	if err := send(nil, false); err != nil {
 		return err
 	}
-	watch := s.engine.Watch(ids)
+	watch := s.Engine.Watch(ids)
 	defer watch.Close()
 	if req.GetSkipQueued() {
 		watch.SkipQueued()
@@ -94,7 +94,7 @@ func (s *service) untilClosing(ctx context.Context) (context.Context, context.Ca
 	ctx, cancel := context.WithCancelCause(ctx)
 	panics.Go(ctx, func() {
 		select {
-		case <-s.closing:
+		case <-s.Closing:
 			cancel(errClosing)
 		case <-ctx.Done():
 		}
