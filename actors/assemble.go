@@ -62,7 +62,6 @@ func newSystem(cfg Config) *System {
 	s.leases = &ownership.Nodes{
 		Self:    cfg.Node,
 		Records: cfg.Records,
-		Prefix:  ownership.LeasePrefix,
 		Own:     guard,
 		Logger:  cfg.Logger,
 	}

@@ -147,7 +147,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 		w.actor = New(&Config{
 			Config: transferactor.Config{
 				Self: self, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: parent,
-				Claims:      &ownership.Claims{Node: self.Node, Serves: func(o ownership.Owner) bool { return !w.alive(o.Node) }, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}},
+				Claims:      &ownership.Claims{Node: self.Node, Serves: func(o ownership.Owner) bool { return !w.alive(o.Node) }, Nodes: &ownership.Nodes{Records: w.records.Records}},
 				CallTimeout: time.Second,
 				Links:       admission.NewLinks(),
 				Stores:      ends.Stores{Backends: actorstest.Backends(nil, nil)},

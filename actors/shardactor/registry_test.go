@@ -70,7 +70,7 @@ func inRegistryWith(t *testing.T, summarized bool, test func(w *testFixture)) {
 		nobody := w.system.Root.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
 		self := ownership.Owner{Node: "n", Incarnation: "2"}
 		newScope := func() *owner.Scope { return owner.NewScope(t.Context()) }
-		claims := &ownership.Claims{Node: "n", Alone: true, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}}
+		claims := &ownership.Claims{Node: "n", Alone: true, Nodes: &ownership.Nodes{Records: w.records.Records}}
 		w.registry = w.system.Root.Spawn(actor.PropsFromProducer(NewRegistry(&RegistryConfig{
 			Self: self, Alone: true, Records: w.records, Owners: &ownership.Directory{}, Admission: nobody, Meter: uncounted{}, Logger: quiet,
 			Failed: func(err error) { t.Error(err) },

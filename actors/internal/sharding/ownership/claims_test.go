@@ -44,7 +44,7 @@ func TestClaims(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			claims := Claims{
-				Node: "here", Alone: tc.alone, Nodes: &Nodes{Records: records, Prefix: "nodes/"},
+				Node: "here", Alone: tc.alone, Nodes: &Nodes{Records: records},
 				Serves: func(o Owner) bool { return o == member },
 			}
 			other := claims.OtherOwner(t.Context(), &recordpb.Envelope{Owner: tc.writer})
@@ -58,7 +58,7 @@ func TestClaims(t *testing.T) {
 func TestRecordsOfOneWriterShareARead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		faults := storagetest.NewFaults(t, func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: time.Millisecond} })
-		claims := Claims{Node: "here", Alone: true, Nodes: &Nodes{Records: faults.Records(storagetest.NewMemory()), Prefix: "nodes/"}}
+		claims := Claims{Node: "here", Alone: true, Nodes: &Nodes{Records: faults.Records(storagetest.NewMemory())}}
 		var all sync.WaitGroup
 		for range 20 {
 			all.Go(func() { claims.MayTake(t.Context(), Owner{Node: "there", Incarnation: "1"}) })

@@ -12,13 +12,6 @@ type handover struct {
 	deadline   time.Time
 }
 
-// give makes the Manager wind down the jobs in the given shards and then record their new owners in the ownership
-// table. A shard is marked as lent if its recipient is not its default owner according to hashing. If the Manager
-// cannot start before the deadline, it does nothing.
-func (mgr *Manager) give(recipients map[int]Owner, deadline time.Time) {
-	mgr.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
-}
-
 // addHandovers adds the shards that this node is handing off to v, and reports whether there are any.
 //
 // Once started, a handoff is never canceled. A table write that timed out may still take effect, and a node that had
@@ -57,10 +50,11 @@ func (mgr *Manager) addHandovers(v *view, t *placement.Topology) bool {
 }
 
 // Give makes the current manager, if any, wind down the jobs in the given shards and hand the shards off to their
-// recipients. The manager does nothing if it cannot start before the deadline.
+// recipients. A shard is marked as lent if its recipient is not its default owner according to hashing. The manager
+// does nothing if it cannot start before the deadline.
 func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
 	if manager := d.manager.Load(); manager != nil {
-		manager.give(recipients, deadline)
+		manager.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
 	}
 }
 

@@ -480,10 +480,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	}
 	roleStored := lease.GetDraining() == h.next.GetDraining() && lease.GetCordoned() == h.next.GetCordoned()
 	if roleStored {
-		for _, pid := range h.roleWaiters {
-			ctx.Send(pid, &leaseDone{})
-		}
-		h.roleWaiters = nil
+		answerAll(ctx, &h.roleWaiters)
 	}
 	switch {
 	case lease.GetReleased():
@@ -525,10 +522,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 
 // endRenewals stops renewing the lease after it was released or taken over by another process.
 func (h *holder) endRenewals(ctx actor.Context) {
-	for _, pid := range h.releaseWaiters {
-		ctx.Send(pid, &leaseDone{})
-	}
-	h.releaseWaiters = nil
+	answerAll(ctx, &h.releaseWaiters)
 	h.cfg.Guard.fence()
 	h.scope.Stop()
 }
@@ -570,13 +564,17 @@ func (h *holder) onSetRole(ctx actor.Context, msg *SetRole) {
 
 // answerWaiting responds to AwaitLease requests once the lease is held.
 func (h *holder) answerWaiting(ctx actor.Context) {
-	if h.lease == nil {
-		return
+	if h.lease != nil {
+		answerAll(ctx, &h.leaseWaiters)
 	}
-	for _, pid := range h.leaseWaiters {
+}
+
+// answerAll responds to the waiting requests and clears the list.
+func answerAll(ctx actor.Context, waiters *[]*actor.PID) {
+	for _, pid := range *waiters {
 		ctx.Send(pid, &leaseDone{})
 	}
-	h.leaseWaiters = nil
+	*waiters = nil
 }
 
 // onRelease releases the lease, retrying until the write succeeds.

@@ -2,7 +2,6 @@ package ownership
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -23,9 +22,8 @@ const recentRead = time.Second
 type Nodes struct {
 	// Self is the name of this node.
 	Self string
-	// Records is the store that holds the leases, and Prefix is their key prefix.
+	// Records is the store that holds the leases.
 	Records storage.RecordStore
-	Prefix  string
 	// Own is this node's lease, or nil if it has none.
 	Own OwnLease
 	// Logger may be nil.
@@ -93,9 +91,9 @@ func (n *Nodes) read(ctx context.Context, node string) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	began := time.Now()
-	now, err := readLease(ctx, n.Records, n.Prefix+node)
+	lease, version, err := ReadLeaseRecord(ctx, n.Records, node)
 	if err == nil {
-		n.observe(node, now, began)
+		n.observe(node, observedLease{Lease: lease, Version: version}, began)
 		return
 	}
 	n.mu.Lock()
@@ -119,7 +117,7 @@ func (n *Nodes) replace(ctx context.Context, node string, lease *recordpb.Lease,
 	body, err := proto.Marshal(lease)
 	var version storage.Version
 	if err == nil {
-		version, err = write(ctx, n.Records, n.Prefix+node, body, old)
+		version, err = write(ctx, n.Records, key(node), body, old)
 	}
 	if err != nil {
 		n.read(ctx, node)
@@ -137,22 +135,6 @@ func write(ctx context.Context, store storage.RecordStore, key string, body []by
 		return store.Create(ctx, key, body)
 	}
 	return store.CompareAndSwap(ctx, key, body, old)
-}
-
-// readLease reads the lease stored at key.
-func readLease(ctx context.Context, store storage.RecordStore, key string) (observedLease, error) {
-	rec, err := store.Get(ctx, key)
-	switch {
-	case storage.KindOf(err) == storage.ErrNotFound:
-		return observedLease{}, nil
-	case err != nil:
-		return observedLease{}, fmt.Errorf("read lease: %w", err)
-	}
-	lease := &recordpb.Lease{}
-	if proto.Unmarshal(rec.Body, lease) != nil {
-		lease = nil
-	}
-	return observedLease{Lease: lease, Version: rec.Version}, nil
 }
 
 // usesOwners reports whether an incarnation follows the ownership table, running only the shards assigned to it. The
@@ -227,7 +209,7 @@ func (n *Nodes) wasRevoked(ctx context.Context, o Owner, since time.Time) bool {
 // the owner renews the lease, or until the lease expires and is revoked. It fails only if ctx is done.
 func IsHeld(ctx context.Context, store storage.RecordStore, lease *recordpb.Lease) (bool, error) {
 	o := Owner{lease.GetNode(), lease.GetIncarnation()}
-	n := &Nodes{Self: o.Node, Records: store, Prefix: LeasePrefix}
+	n := &Nodes{Self: o.Node, Records: store}
 	for !n.Resolve(ctx, o, evidence{}) {
 		if _, seen := n.judge(o, evidence{}); seen != nil && PositionOf(lease).Before(PositionOf(seen.Lease)) {
 			return true, nil
