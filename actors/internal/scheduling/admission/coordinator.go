@@ -160,13 +160,7 @@ func (c *coordinator) coordinates(host string) bool {
 
 // members returns the number of nodes that may be running, at least 1.
 func (c *coordinator) members() int {
-	n := 0
-	for i := range c.topology.Members {
-		if !c.topology.Members[i].Gone {
-			n++
-		}
-	}
-	return max(1, n)
+	return c.count(func(m *placement.Member) bool { return !m.Gone })
 }
 
 // clustered reports whether there are other nodes.
@@ -181,10 +175,13 @@ func (c *coordinator) coordinatorOf(host string) *placement.Member {
 func staticShare(limit, nodes int) int { return max(1, limit/nodes) }
 
 // nodes returns the number of nodes that accept jobs, at least 1.
-func (c *coordinator) nodes() int {
+func (c *coordinator) nodes() int { return c.count((*placement.Member).Serves) }
+
+// count returns the number of members that match, at least 1.
+func (c *coordinator) count(matches func(*placement.Member) bool) int {
 	n := 0
 	for i := range c.topology.Members {
-		if c.topology.Members[i].Serves() {
+		if matches(&c.topology.Members[i]) {
 			n++
 		}
 	}

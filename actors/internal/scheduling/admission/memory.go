@@ -157,14 +157,8 @@ func (m *Memory) lend(r *memoryRequest) {
 // count adds n bytes to a job's memory usage.
 func (m *Memory) count(s *MemoryShare, n int) {
 	m.used += n
-	m.jobs[s.job] += n
-	m.namespaces[s.namespace] += n
-	if m.jobs[s.job] == 0 {
-		delete(m.jobs, s.job)
-	}
-	if m.namespaces[s.namespace] == 0 {
-		delete(m.namespaces, s.namespace)
-	}
+	addCount(m.jobs, s.job, n)
+	addCount(m.namespaces, s.namespace, n)
 }
 
 // Waits reports whether the job is waiting for a buffer.

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
+	"net/http"
 	"time"
 
 	"godwit/transfer/request"
@@ -16,9 +17,6 @@ const (
 	everyone  = ""
 	anonymous = "anonymous"
 )
-
-// statusUnavailable is the HTTP status for which Retry-After applies to the whole service (RFC 9110, section 10.2.3).
-const statusUnavailable = 503
 
 // maxPauses limits the number of Retry-After delays stored per host. Any further delay applies only to the job that received it.
 const maxPauses = 1000
@@ -67,7 +65,8 @@ func (p pauses) expire(now time.Time) {
 // hostBusy applies the pause requested by a Retry-After response.
 func (s *scheduler) hostBusy(msg *HostBusy, now time.Time) {
 	login := everyone
-	if msg.Status != statusUnavailable {
+	// With status 503, Retry-After applies to the whole service (RFC 9110, section 10.2.3).
+	if msg.Status != http.StatusServiceUnavailable {
 		login = hashCredentials(s.loginKey, msg.Login)
 	}
 	h := s.host(msg.Host)
@@ -90,11 +89,7 @@ func (s *scheduler) expirePauses(h *hostState, now time.Time) {
 
 // pausedUntil returns when the Retry-After delay that applies to the job expires.
 func (w *waiter) pausedUntil() time.Time {
-	p := w.host.pauses
-	if p[w.login].After(p[everyone]) {
-		return p[w.login]
-	}
-	return p[everyone]
+	return latest(w.host.pauses[w.login], w.host.pauses[everyone])
 }
 
 // unstartedJobs counts a namespace's waiting jobs for a host, including those delayed by a pause.

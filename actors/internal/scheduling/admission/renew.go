@@ -116,9 +116,7 @@ func (s *slots) applyLeases(ctx actor.Context, leases []lease) bool {
 
 // renewFast shortens the lease renewal interval for the duration d.
 func (s *slots) renewFast(ctx actor.Context, d time.Duration) {
-	if until := time.Now().Add(d); until.After(s.renewFastUntil) {
-		s.renewFastUntil = until
-	}
+	s.renewFastUntil = latest(s.renewFastUntil, time.Now().Add(d))
 	stop(&s.renewal)
 	s.scheduleRenewal(ctx)
 }

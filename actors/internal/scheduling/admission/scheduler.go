@@ -433,10 +433,8 @@ func Delayed(until time.Time) string {
 
 // before reports whether w should start before o.
 func (w *waiter) before(o *waiter) bool {
-	a := w.rank()
-	b := o.rank()
-	if !a.Equal(b) {
-		return a.Before(b)
+	if order := w.rank().Compare(o.rank()); order != 0 {
+		return order < 0
 	}
 	return w.request.ID < o.request.ID
 }

@@ -82,9 +82,7 @@ func (h *hostState) leasePending(now time.Time) bool {
 func (s *scheduler) pendingLeases(now time.Time) int {
 	n := 0
 	for _, h := range s.blockedHosts {
-		if h.leasePending(now) {
-			n++
-		}
+		n += oneIf(h.leasePending(now))
 	}
 	return n
 }

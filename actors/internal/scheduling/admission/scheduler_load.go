@@ -55,9 +55,7 @@ func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []p
 			remaining = min(g.progress.Remaining, maxSize)
 		}
 		l.Remaining += remaining
-		if g.preemptible() {
-			l.Preemptible++
-		}
+		l.Preemptible += oneIf(g.preemptible())
 		w := work[g.shard]
 		if w.Running == 0 || g.progress.Left < w.Left {
 			w.Left = g.progress.Left

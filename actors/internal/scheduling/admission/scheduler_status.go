@@ -17,12 +17,12 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 			names = append(names, h.name)
 		}
 	}
-	works := map[string][]hostgate.Usage{}
+	jobLimiters := map[string][]hostgate.Usage{}
 	for _, gate := range s.limiters.Usage() {
-		host, work := gate.Host.Split()
+		host, job := gate.Host.Split()
 		names = append(names, host)
-		if work != "" {
-			works[host] = append(works[host], gate)
+		if job != "" {
+			jobLimiters[host] = append(jobLimiters[host], gate)
 		}
 	}
 	slices.Sort(names)
@@ -37,33 +37,33 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 		status := statusOf(gate, s.configuredLimits(h.name), share)
 		status.Host = hostlimit.Key(host)
 		status.Waiting = s.waitingFor(node, h, gate, now)
-		all = append(all, withJobLimits(status, works[host])...)
+		all = append(all, withJobLimits(status, jobLimiters[host])...)
 	}
 	return all
 }
 
 // withJobLimits returns the host's status, followed by the status of each job that has its own limits for that host.
 func withJobLimits(host hostlimit.Status, limiters []hostgate.Usage) []hostlimit.Status {
-	var works []hostlimit.Status
+	var jobs []hostlimit.Status
 	for _, gate := range limiters {
 		share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
-		work := statusOf(gate, gate.Own, share)
+		job := statusOf(gate, gate.Own, share)
 		i := slices.IndexFunc(host.Waiting, func(w hostlimit.Waiting) bool { return gate.IsWorkOf(w.Namespace, host.Host) })
 		// A request passes through both the job's limiter and the host's limiter. List it only under the one that is
 		// blocking it.
 		switch {
-		case i < 0 || gate.Waiting == 0 || !work.IsStricterThan(host):
+		case i < 0 || gate.Waiting == 0 || !job.IsStricterThan(host):
 		case gate.Waiting >= host.Waiting[i].Requests: // the queued jobs are waiting behind these requests
-			work.Waiting = []hostlimit.Waiting{host.Waiting[i]}
+			job.Waiting = []hostlimit.Waiting{host.Waiting[i]}
 			host.Waiting = slices.Delete(host.Waiting, i, i+1)
 		default:
 			all := &host.Waiting[i]
 			all.Requests -= gate.Waiting
-			work.Waiting = []hostlimit.Waiting{{Node: all.Node, Namespace: all.Namespace, Requests: gate.Waiting}}
+			job.Waiting = []hostlimit.Waiting{{Node: all.Node, Namespace: all.Namespace, Requests: gate.Waiting}}
 		}
-		works = append(works, work)
+		jobs = append(jobs, job)
 	}
-	return slices.Insert(works, 0, host)
+	return slices.Insert(jobs, 0, host)
 }
 
 // statusOf converts the state of a host's rate limiter to a status report.
@@ -133,9 +133,9 @@ func (s *scheduler) whyNoConnection(t *namespaceState, h *hostState, now time.Ti
 // are waiting.
 func DescribeLimiter(limiters *hostgate.Gates, rules *hostlimit.Rules, host hostlimit.Key, ns string) string {
 	var own hostlimit.Limits
-	for _, work := range limiters.Usage() {
-		if work.Waiting > 0 && work.IsWorkOf(ns, host) {
-			own = own.Lower(work.Own)
+	for _, job := range limiters.Usage() {
+		if job.Waiting > 0 && job.IsWorkOf(ns, host) {
+			own = own.Lower(job.Own)
 		}
 	}
 	gate := limiters.UsageOf(host)
