@@ -49,7 +49,7 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	req.Offset = info.Size - length
 	req.Length = length
 	answer, err := p.Source.Open(ctx, req)
-	if errors.Is(err, &errcode.Error{Code: errcode.Range}) {
+	if errcode.Has(err, errcode.Range) {
 		return false, nil // the source is shorter than the stored prefix
 	}
 	if err != nil {
@@ -122,10 +122,7 @@ func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Resp
 	if req.Length >= 0 {
 		answer.Length = min(answer.Length, req.Length)
 	}
-	answer.Body = struct {
-		io.Reader
-		io.Closer
-	}{io.LimitReader(stored, answer.Length), stored}
+	answer.Body = readCloser{Reader: io.LimitReader(stored, answer.Length), Closer: stored}
 	return &answer, nil
 }
 

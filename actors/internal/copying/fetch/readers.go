@@ -111,11 +111,8 @@ type (
 		found chan<- int64
 	}
 	readerLeft struct{ reader string }
-	// bytesFlushed reports how much of a worker's part can already be read back.
-	bytesFlushed struct {
-		worker *worker
-		span
-	}
+	// bytesFlushed reports how much of a part can already be read back.
+	bytesFlushed struct{ span }
 	// tailFetched reports that a worker that started in the middle of a part has reached the end of that part.
 	tailFetched struct{ worker *worker }
 )

@@ -3,6 +3,7 @@ package fetch
 import (
 	"cmp"
 	"context"
+	"sync"
 	"sync/atomic"
 
 	"godwit/internal/panics"
@@ -39,18 +40,14 @@ func CopyParts(
 		}
 		return nil
 	}
-	connections = cmp.Or(connections, serverSideRequests)
-	ended := make(chan struct{})
-	for range connections {
-		panics.Go(run.ctx, func() {
-			defer func() { ended <- struct{}{} }()
+	var copying sync.WaitGroup
+	for range cmp.Or(connections, serverSideRequests) {
+		copying.Go(panics.Guard(run.ctx, func() {
 			if err := work(); err != nil {
 				cancel(err)
 			}
-		})
+		}))
 	}
-	for range connections {
-		<-ended
-	}
+	copying.Wait()
 	return context.Cause(ctx)
 }

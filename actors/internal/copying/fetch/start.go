@@ -52,7 +52,7 @@ func (f *fetcher) checkStart(resp *backend.Response) *errcode.Error {
 	f.run.AwaitSource(1)
 	n, err := io.ReadFull(body, head)
 	f.run.AwaitSource(-1)
-	resp.Body = peeked{Reader: io.MultiReader(bytes.NewReader(head[:n]), body), Closer: body}
+	resp.Body = readCloser{Reader: io.MultiReader(bytes.NewReader(head[:n]), body), Closer: body}
 	start := f.firstBytes.Load()
 	switch {
 	case err != nil: // the next read returns the error again
@@ -64,8 +64,8 @@ func (f *fetcher) checkStart(resp *backend.Response) *errcode.Error {
 	return nil
 }
 
-// peeked is a body whose first bytes were read in advance.
-type peeked struct {
+// readCloser is a response body that is read through another reader.
+type readCloser struct {
 	io.Reader
 	io.Closer
 }

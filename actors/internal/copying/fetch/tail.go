@@ -40,7 +40,7 @@ func (w *worker) flush(pw backend.PartSink, offset int64) error {
 	err := pw.Flush()
 	if err == nil {
 		w.unflushed = 0
-		w.messages <- bytesFlushed{w, span{offset, offset + pw.Len()}}
+		w.messages <- bytesFlushed{span{offset, offset + pw.Len()}}
 	}
 	return err
 }

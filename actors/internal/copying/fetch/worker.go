@@ -1,9 +1,9 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"io"
 	"sync/atomic"
 	"time"
 
@@ -459,11 +459,7 @@ func (r *meteredReader) Read(p []byte) (int, error) {
 		}
 		r.run.wire.Add(int64(n))
 		r.Received(int64(n))
-		if waitErr := r.run.wait(n, wanted, r.urgent); waitErr != nil && err == nil {
-			err = waitErr
-		}
+		err = cmp.Or(err, r.run.wait(n, wanted, r.urgent))
 	}
 	return n, err
 }
-
-var _ io.Reader = (*meteredReader)(nil)

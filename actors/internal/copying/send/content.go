@@ -1,6 +1,7 @@
 package send
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -184,10 +185,8 @@ func (r *rawReader) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	s := &r.content.segments[r.index]
-	if left := min(s.offset+s.size, r.end) - r.at; int64(len(p)) > left {
-		p = p[:left]
-	}
-	n, err := r.readSegment(s, p)
+	left := min(s.offset+s.size, r.end) - r.at
+	n, err := r.readSegment(s, p[:min(int64(len(p)), left)])
 	r.at += int64(n)
 	if err == nil && r.at == s.offset+s.size && r.at < r.end {
 		r.index++
@@ -266,9 +265,7 @@ func (r *reader) Read(p []byte) (int, error) {
 		}
 		r.sent.Add(int64(n))
 		r.content.onSent(int64(n))
-		if waitErr := r.content.run.Sent(n); waitErr != nil && err == nil {
-			err = waitErr
-		}
+		err = cmp.Or(err, r.content.run.Sent(n))
 	}
 	return n, err
 }

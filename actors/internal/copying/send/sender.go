@@ -255,20 +255,10 @@ func (s *Sender) partSent(ctx context.Context, p outgoing.SessionPart) {
 	}
 	p.CRC64 = crc
 	s.refs += len(p.Ref)
-	s.session.Parts = withPart(s.session.Parts, p)
+	s.session.Add(p)
 	s.content.forget(p.Offset, p.Size)
 	s.run.RemoveInFlight(p.Size)
 	s.report(transfer.PartSent{Part: p})
-}
-
-// withPart returns parts with p added, sorted by number.
-func withPart(parts []outgoing.SessionPart, p outgoing.SessionPart) []outgoing.SessionPart {
-	out := make([]outgoing.SessionPart, 0, len(parts)+1)
-	for len(parts) > 0 && parts[0].Number < p.Number {
-		out = append(out, parts[0])
-		parts = parts[1:]
-	}
-	return append(append(out, p), parts...)
 }
 
 // answered returns the event that reports the server's response to a completed upload.

@@ -152,9 +152,8 @@ func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin,
 // pin returns the current version of a source in store. The store may be nil.
 func pin(ctx context.Context, store backend.PartWriter, source, field string) (request.Pin, *errcode.Error) {
 	if store == nil {
-		e := errcode.Errorf(errcode.URLScheme, "this node has no storage backend for %s:// sources", place.SchemeOf(source).Name)
+		e := errcode.FieldErrorf(errcode.URLScheme, field, "this node has no storage backend for %s:// sources", place.SchemeOf(source).Name)
 		e.Op = createOp
-		e.Field = field
 		return request.Pin{}, e
 	}
 	ctx, cancel := ends.WithCheckTimeout(ctx)

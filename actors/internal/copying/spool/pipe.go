@@ -18,7 +18,7 @@ import (
 
 // A pipe is a source that is too large to spool to disk. Its first part is spooled, and the rest is read from a CLI
 // command while the transfer runs. A pipe exists only in the node's memory. Its URL does not refer to any file, so the
-// spooled prefix can never be published by itself, even after a crash.
+// spooled prefix can never be published alone, even after a crash.
 type pipe struct {
 	start *os.File
 	rest  io.Reader
