@@ -95,7 +95,7 @@ func (e *Shell) Receive(ctx actor.Context) {
 	case *Reread:
 		e.Reload(ctx)
 	case *Changed:
-		// A write in progress finds out by itself whether it is based on the newest record.
+		// A write in progress finds out whether it is based on the newest record.
 		if !e.Owns() {
 			e.Reload(ctx)
 		} else if !e.cfg.Self.Holds(e.Record.Envelope) && !e.Awaits() {

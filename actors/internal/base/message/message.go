@@ -113,7 +113,7 @@ type StopAll struct {
 
 // AskPins asks an actor whether it pins its shard to this node, that is, whether it is running a job that could not be
 // resumed on another node. The response is Pins. Closed means that the shard is about to migrate, so the actor must not
-// start new work until the next AskPins. Moving is set while a migration is in progress, regardless of Closed.
+// start new jobs until the next AskPins. Moving is set while a migration is in progress, regardless of Closed.
 type AskPins struct{ Closed, Moving bool }
 
 // Pins is the response to AskPins. Closed is copied from the request.

@@ -25,7 +25,7 @@ type Logic interface {
 	Execute(ctx actor.Context, effect any)
 	// OnResult handles a message from a goroutine or a timer.
 	OnResult(ctx actor.Context, msg any)
-	// OnIdle is called when there is no more work to do. lastSeen is the sequence number of the last request received.
+	// OnIdle is called when there is nothing left to do. lastSeen is the sequence number of the last request received.
 	OnIdle(ctx actor.Context, lastSeen int)
 	// OnStop is called when the actor stops. It must stop all timers and fail any outstanding requests that are not in Pending.
 	OnStop(ctx actor.Context)

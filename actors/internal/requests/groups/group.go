@@ -62,10 +62,9 @@ func (s *Requests) checkQuota(ctx context.Context, name string) error {
 		return err
 	}
 	if len(ids) >= maxGroups {
-		e := errcode.Errorf(errcode.Quota, "limit of %d transfer groups reached; remove one first", maxGroups)
+		e := errcode.FieldErrorf(errcode.Quota, "name", "limit of %d transfer groups reached; remove one first", maxGroups)
 		e.Op = "create group"
 		e.Subject = name
-		e.Field = "name"
 		return e
 	}
 	return nil

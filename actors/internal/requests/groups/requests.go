@@ -74,12 +74,9 @@ func (s *Requests) listBrief(ctx context.Context, q index.Query) (found []*recor
 	q.Namespace = namespace.Of(q.CompletionGroup)
 	q.Brief = true
 	q.Limit = listPage
-	for {
-		page, err := s.cluster.List(ctx, q)
-		found = append(found, page.Transfers...)
-		if err != nil || page.Next == nil {
-			return found, err
-		}
-		q.After = *page.Next
-	}
+	err := index.Visit(ctx, s.cluster.List, q, func(view *record.View) bool {
+		found = append(found, view)
+		return true
+	})
+	return found, err
 }

@@ -2,7 +2,6 @@ package groups
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"godwit/actors/internal/base/entity"
@@ -125,7 +124,7 @@ func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 	var res clusterpb.TaskState
 	err := s.ask(ctx, record.Address{Kind: record.KindTask, ID: id}, op, &res)
 	ns, plain := namespace.Split(id)
-	if name, ok := strings.CutPrefix(plain, completion.TaskID("", "")); ok && errors.Is(err, &errcode.Error{Code: errcode.TaskNotFound}) {
+	if name, ok := strings.CutPrefix(plain, completion.TaskID("", "")); ok && errcode.Has(err, errcode.TaskNotFound) {
 		var group clusterpb.CompletionState
 		if s.ask(ctx, completionAt(namespace.Qualify(ns, name)), message.OpGet, &group) == nil && group.GetGroup().GetTask() != "" {
 			err = s.ask(ctx, record.Address{Kind: record.KindTask, ID: group.GetGroup().GetTask()}, op, &res)

@@ -41,7 +41,7 @@ func (in *Inspector) checkMoved(ctx context.Context, spec *request.Spec, done *t
 	if err != nil {
 		return err
 	}
-	source, err := describeResult(ctx, filemove.File{Backend: file.Backend, At: file.At})
+	source, err := describeResult(ctx, file)
 	if err != nil || source.Missing || source.Hidden {
 		return err
 	}

@@ -37,20 +37,15 @@ func (in *Intake) downloadsTo(ctx context.Context, specs ...*request.Spec) (map[
 			q.Destinations = append(q.Destinations, spec.Destination.Qualified())
 		}
 	}
-	for more := len(q.Destinations) > 0; more; {
-		page, err := in.Lister.List(ctx, q)
-		if err != nil {
-			return nil, err
-		}
-		for _, view := range page.Transfers {
-			key := view.State.Spec.Destination.URL() // a brief view has the qualified destination
-			found[key] = append(found[key], view)
-		}
-		if more = page.Next != nil; more {
-			q.After = *page.Next
-		}
+	if len(q.Destinations) == 0 {
+		return found, nil
 	}
-	return found, nil
+	err := index.Visit(ctx, in.Lister.List, q, func(view *record.View) bool {
+		key := view.State.Spec.Destination.URL() // a brief view has the qualified destination
+		found[key] = append(found[key], view)
+		return true
+	})
+	return found, err
 }
 
 // uploadsOf returns the uploads whose IDs are in the series of base; see [request.SeriesID].

@@ -344,21 +344,14 @@ const firstPage = 4
 // first returns the first transfer in the results of q that satisfies matches, or nil.
 func (in *Intake) first(ctx context.Context, q index.Query, matches func(*transfer.State) bool) (*record.View, error) {
 	q.Limit = firstPage
-	for {
-		page, err := in.Lister.List(ctx, q)
-		if err != nil {
-			return nil, err
+	var found *record.View
+	err := index.Visit(ctx, in.Lister.List, q, func(view *record.View) bool {
+		if matches(&view.State) {
+			found = view
 		}
-		for _, view := range page.Transfers {
-			if matches(&view.State) {
-				return view, nil
-			}
-		}
-		if page.Next == nil {
-			return nil, nil
-		}
-		q.After = *page.Next
-	}
+		return found == nil
+	})
+	return found, err
 }
 
 // LastType returns the Content-Type of the last download with the same source and destination as

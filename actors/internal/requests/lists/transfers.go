@@ -123,19 +123,11 @@ const prefixPage = 500
 // so far.
 func (l *Lister) WithPrefix(ctx context.Context, prefix string) (ids []string, _ error) {
 	q := index.Query{Namespace: namespace.Of(prefix), Search: namespace.Plain(prefix), Brief: true, Limit: prefixPage}
-	for {
-		page, err := l.List(ctx, q)
-		if err != nil {
-			return ids, err
+	err := index.Visit(ctx, l.List, q, func(view *record.View) bool {
+		if id := view.State.Spec.ID; strings.HasPrefix(id, prefix) {
+			ids = append(ids, id)
 		}
-		for _, view := range page.Transfers {
-			if id := view.State.Spec.ID; strings.HasPrefix(id, prefix) {
-				ids = append(ids, id)
-			}
-		}
-		if page.Next == nil {
-			return ids, nil
-		}
-		q.After = *page.Next
-	}
+		return true
+	})
+	return ids, err
 }

@@ -84,8 +84,7 @@ func (h *Hub) poll(ctx context.Context, node placement.Member) {
 
 // followers tracks the hubs on other nodes that poll this node for changes.
 type followers struct {
-	own    *feed[*record.View]
-	sealer record.Sealer
+	own *feed[*record.View]
 
 	mu  sync.Mutex
 	all map[string]*follower
@@ -99,22 +98,14 @@ type follower struct {
 	expiry *time.Timer
 }
 
-func newFollowers(own *feed[*record.View], sealer record.Sealer) *followers {
-	return &followers{own: own, sealer: sealer, all: map[string]*follower{}}
-}
-
 // Serve handles a long poll from another node, responding as soon as there are changes. The first response to a new
 // poller contains no changes and sets Fresh, because earlier changes are unknown.
 func (h *Hub) Serve(ctx context.Context, from string, c *clusterpb.FollowCall) *clusterpb.FollowResult {
-	return h.followers.serve(ctx, from+" "+c.GetReader())
-}
-
-func (f *followers) serve(ctx context.Context, key string) *clusterpb.FollowResult {
-	r, fresh := f.begin(key)
+	r, fresh := h.followers.begin(from + " " + c.GetReader())
 	if r == nil {
 		return &clusterpb.FollowResult{}
 	}
-	defer f.end(r)
+	defer h.followers.end(r)
 	if fresh {
 		return &clusterpb.FollowResult{Fresh: true}
 	}
@@ -123,7 +114,7 @@ func (f *followers) serve(ctx context.Context, key string) *clusterpb.FollowResu
 	defer cancel()
 	view, err := r.reader.Next(ctx)
 	for ok := err == nil; ok; view, ok = r.reader.poll() {
-		out.Transfers = append(out.Transfers, record.EncodeView(view, f.sealer, false))
+		out.Transfers = append(out.Transfers, record.EncodeView(view, h.cfg.Sealer, false))
 		if len(out.Transfers) == maxViews {
 			break
 		}

@@ -77,7 +77,7 @@ func New(cfg Config) *Hub {
 		cfg:       cfg,
 		own:       own,
 		all:       &feed[*record.View]{},
-		followers: newFollowers(own, cfg.Sealer),
+		followers: &followers{own: own, all: map[string]*follower{}},
 		watches:   map[*Watch]*interest{},
 		demand:    map[string]int{},
 		pollers:   map[string]context.CancelFunc{},

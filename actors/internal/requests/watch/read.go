@@ -46,37 +46,28 @@ func (h *Hub) Read(ctx context.Context, id string, what ReadOptions) (io.ReadClo
 	return r, nil
 }
 
+// readError returns an error about reading the transfer with the given ID.
+func readError(code errcode.Code, id, message string) *errcode.Error {
+	return &errcode.Error{Code: code, Op: "read transfer", Subject: id, Message: message}
+}
+
 func noResult(s *transfer.State) *errcode.Error {
 	what := "no content to read"
 	if s.Spec.Direction == request.Upload {
 		what = "no response from the server yet"
 	}
-	return &errcode.Error{
-		Code:    errcode.NoResult,
-		Op:      "read transfer",
-		Subject: s.Spec.ID,
-		Message: what + ": transfer is " + s.Phase.Status(),
-	}
+	return readError(errcode.NoResult, s.Spec.ID, what+": transfer is "+s.Phase.Status())
 }
 
 func beyondEnd(s *transfer.State, size int64) *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.Offset,
-		Op:      "read transfer",
-		Subject: s.Spec.ID,
-		Field:   "offset",
-		Message: fmt.Sprintf("offset is past the end of the file (%d bytes)", size),
-	}
+	e := readError(errcode.Offset, s.Spec.ID, fmt.Sprintf("offset is past the end of the file (%d bytes)", size))
+	e.Field = "offset"
+	return e
 }
 
 // changedContent returns the error to report when the content changes after a reader has consumed part of it.
 func changedContent(id string) *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.SourceChanged,
-		Op:      "read transfer",
-		Subject: id,
-		Message: "transfer restarted while it was being read",
-	}
+	return readError(errcode.SourceChanged, id, "transfer restarted while it was being read")
 }
 
 // stream reads a result that may still grow. It is not safe for concurrent use.
@@ -230,9 +221,9 @@ func (r *stream) claim() error {
 	case err != nil:
 		return err
 	case !r.claimed, r.hub.runsInSibling(view): // a sibling discards data regardless of the readers in this process
-		return &errcode.Error{Code: errcode.State, Op: "read transfer", Subject: r.id, Message: "download to standard output already has a reader"}
+		return readError(errcode.State, r.id, "download to standard output already has a reader")
 	case r.Offset < view.State.Gen.Discarded:
-		return &errcode.Error{Code: errcode.Offset, Op: "read transfer", Subject: r.id, Message: "requested bytes were already read and discarded"}
+		return readError(errcode.Offset, r.id, "requested bytes were already read and discarded")
 	}
 	return nil
 }
@@ -271,12 +262,7 @@ func (r *stream) next() (*transfer.State, error) {
 }
 
 func paused(id string) *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.Paused,
-		Op:      "read transfer",
-		Subject: id,
-		Message: "requested bytes are not available: transfer is paused or not started",
-	}
+	return readError(errcode.Paused, id, "requested bytes are not available: transfer is paused or not started")
 }
 
 // openResult opens the published object. It fails if the object is not the version that has been read so far.

@@ -45,6 +45,7 @@ func PositionOf[E CatalogEntry](e E, by Order) Cursor { return Cursor{Key: e.Key
 // catalog stores entries grouped by kind, for example by status, so that listing a few kinds does not require scanning
 // the others.
 type catalog[K comparable, E CatalogEntry] struct {
+	// kinds has every kind that was ever added.
 	kinds map[K]*kindEntries[E]
 	// named creates a dummy entry with the given ID. The B-trees need such an entry as a search key when a listing
 	// resumes from a cursor.
@@ -176,13 +177,4 @@ func (c *catalog[K, E]) Len() (n int) {
 		n += c.count(kind)
 	}
 	return n
-}
-
-// Kinds returns every kind that was ever added to the catalog.
-func (c *catalog[K, E]) Kinds() []K {
-	out := make([]K, 0, len(c.kinds))
-	for kind := range c.kinds {
-		out = append(out, kind)
-	}
-	return out
 }

@@ -41,8 +41,8 @@ func TestWalks(t *testing.T) {
 		c.Remove(e.kind, e)
 	}
 	all = all[50:]
-	if n := c.count(0) + c.count(1) + c.count(2) + c.count(3); n != len(all) || len(c.Kinds()) != 3 {
-		t.Errorf("%d entries of %v", n, c.Kinds())
+	if n := c.count(0) + c.count(1) + c.count(2) + c.count(3); n != len(all) || len(c.kinds) != 3 {
+		t.Errorf("%d entries of %v", n, c.kinds)
 	}
 	for by := range Order(orders) {
 		for _, descending := range []bool{false, true} {

@@ -155,7 +155,7 @@ func (x *Index) countWithNested(k Kind) int {
 func (x *Index) Close() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, k := range x.ordered.Kinds() {
+	for k := range x.ordered.kinds {
 		x.meter.Transfers(k.Status, string(k.Direction), 0)
 		x.meter.NamespaceTransfers(k.Namespace, k.Status, string(k.Direction), 0)
 	}
@@ -236,7 +236,7 @@ func (x *Index) Counts(ns string) (transfers, attention map[string]int32) {
 	defer x.mu.Unlock()
 	transfers = map[string]int32{}
 	attention = map[string]int32{}
-	for _, k := range x.ordered.Kinds() {
+	for k := range x.ordered.kinds {
 		if ns == "" || ns == k.Namespace {
 			transfers[k.Status] += int32(x.ordered.count(k))
 		}

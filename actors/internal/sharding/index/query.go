@@ -2,6 +2,7 @@ package index
 
 import (
 	"cmp"
+	"context"
 
 	"godwit/actors/record"
 	"godwit/transfer/namespace"
@@ -102,4 +103,23 @@ func (s ShardSet) Missing() []int {
 type Page struct {
 	Transfers []*record.View
 	Next      *Cursor
+}
+
+// Visit calls visit for the transfers on all pages that list returns for q, until visit returns false.
+func Visit(ctx context.Context, list func(context.Context, Query) (Page, error), q Query, visit func(*record.View) bool) error {
+	for {
+		page, err := list(ctx, q)
+		if err != nil {
+			return err
+		}
+		for _, view := range page.Transfers {
+			if !visit(view) {
+				return nil
+			}
+		}
+		if page.Next == nil {
+			return nil
+		}
+		q.After = *page.Next
+	}
 }

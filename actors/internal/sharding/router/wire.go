@@ -9,6 +9,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
@@ -51,7 +52,7 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 		ctx, cancel := context.WithTimeout(ctx, timeoutFor(msg, rt.cfg.CallTimeout))
 		defer cancel()
 		if err = rt.call(ctx, to, KindEntity, call, &res); err == nil {
-			return entityResult(&res)
+			return &message.Result{Body: res.GetBody(), Holder: res.GetHolder(), Err: errorFrom(res.GetError(), res.GetElsewhere())}
 		}
 	default:
 		err = fmt.Errorf("%T cannot be sent to another node", msg)
@@ -91,23 +92,18 @@ func wireResult(r *message.Result, sealer record.Sealer) *clusterpb.Result {
 }
 
 func resultFrom(w *clusterpb.Result, sealer record.Sealer) *message.Result {
-	out := &message.Result{Created: w.GetCreated(), Reasons: w.GetReasons(), Holder: w.GetHolder()}
-	switch err := record.DecodeError(w.GetError()); {
-	case err == nil:
+	out := &message.Result{Created: w.GetCreated(), Reasons: w.GetReasons(), Holder: w.GetHolder(), Err: errorFrom(w.GetError(), w.GetElsewhere())}
+	if out.Err == nil {
 		out.View = record.DecodeView(w.GetSnapshot(), sealer)
-	case w.GetElsewhere():
-		err.Err = record.ErrNotHere
-		out.Err = err
-	default:
-		out.Err = err
 	}
 	return out
 }
 
-func entityResult(w *clusterpb.EntityResult) *message.Result {
-	out := &message.Result{Body: w.GetBody(), Holder: w.GetHolder(), Err: record.DecodeError(w.GetError())}
-	if out.Err != nil && w.GetElsewhere() {
-		out.Err.Err = record.ErrNotHere
+// errorFrom decodes another node's error, which may be nil. elsewhere is set if that node does not own the record.
+func errorFrom(w *recordpb.Error, elsewhere bool) *errcode.Error {
+	err := record.DecodeError(w)
+	if err != nil && elsewhere {
+		err.Err = record.ErrNotHere
 	}
-	return out
+	return err
 }
