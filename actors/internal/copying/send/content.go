@@ -3,7 +3,6 @@ package send
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"io/fs"
 	"sync"
@@ -287,7 +286,7 @@ func (r *reader) WriteTo(w io.Writer) (total int64, err error) {
 			}
 		}
 		switch {
-		case errors.Is(err, io.EOF):
+		case err == io.EOF: //nolint:errorlint // a wrapped EOF is a broken connection
 			return total, nil
 		case err != nil:
 			return total, err

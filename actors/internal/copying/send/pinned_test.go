@@ -6,10 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"godwit/actors/internal/copying/fetch"
 	"godwit/storage/backend"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -61,5 +63,27 @@ func TestFileChangesWhileItIsRead(t *testing.T) {
 				t.Errorf("read %q, %v; lost: %v", rest, err, content.Lost())
 			}
 		})
+	}
+}
+
+// brokenSource is a source whose connection closes before the first byte.
+type brokenSource struct{}
+
+func (brokenSource) OpenRange(context.Context, int64, int64) (io.ReadCloser, error) {
+	return io.NopCloser(iotest.ErrReader(&errcode.Error{Code: errcode.Reset, Err: io.EOF})), nil
+}
+
+func (brokenSource) Lost() *errcode.Error { return nil }
+
+func TestCopyFailsIfTheSourceConnectionBreaks(t *testing.T) {
+	segments := []request.Segment{{Source: place.Of("/f"), Pin: request.Pin{Size: 8}}}
+	content := NewContent(fetch.NewRun(t.Context()), segments, func(request.Segment) Source { return brokenSource{} }, func(int64) {})
+	r, err := content.Open(t.Context(), 0, 8)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	if n, err := io.Copy(io.Discard, r); !errcode.Has(err, errcode.Reset) {
+		t.Errorf("copied %d of 8 bytes with error %v, want %s", n, err, errcode.Reset)
 	}
 }
