@@ -118,8 +118,12 @@ func (mgr *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c 
 	})
 }
 
-// withCutOff returns a copy of t in which the given owners are marked as partitioned.
+// withCutOff returns a copy of t in which the given owners are marked as partitioned. If there are none, it returns t,
+// for which [Manager.proposal] may have a cached result.
 func withCutOff(t *placement.Topology, cutOff map[Owner]bool) *placement.Topology {
+	if len(cutOff) == 0 {
+		return t
+	}
 	marked := &placement.Topology{Version: t.Version, Members: slices.Clone(t.Members)}
 	for o := range cutOff {
 		if m := member(marked, o); m != nil {

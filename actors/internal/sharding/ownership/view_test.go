@@ -61,3 +61,13 @@ func TestShardsWaitUntilTheirOwnerKnowsThatANodeIsBack(t *testing.T) {
 		})
 	}
 }
+
+func TestDefaultOwnersAreComputedOncePerTopology(t *testing.T) {
+	mgr := NewManager(Config{Self: Owner{"a", "1"}, Shards: 16})
+	topology := &placement.Topology{Members: []placement.Member{{Name: "a", Incarnation: "1"}}}
+	first, _ := mgr.view(t.Context(), topology)
+	second, _ := mgr.view(t.Context(), topology)
+	if &first.Proposed[0] != &second.Proposed[0] {
+		t.Error("the default owners were computed again for the same topology")
+	}
+}
