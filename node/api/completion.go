@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"godwit/actors"
@@ -59,13 +58,13 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 		// First try without the new secret, so that a webhook with the same URL keeps the secret that its receiver
 		// already has.
 		found, isNew, err := create(ctx, unsigned)
-		if !errors.Is(err, &errcode.Error{Code: errcode.CompletionNotFound}) {
+		if !errcode.Has(err, errcode.CompletionNotFound) {
 			*made = ""
 			return found, isNew, err
 		}
 	}
 	found, isNew, err := create(ctx, spec)
-	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) {
+	if errcode.Has(err, errcode.IDConflict) {
 		// The conflict may only be due to the generated secret, if this request is a repeat and the group was created
 		// with a different one. Try again without a secret, which matches any.
 		return create(ctx, unsigned)

@@ -74,13 +74,12 @@ func (c *filledStream) Send(message any) error {
 
 // fill sends a keep-alive message after each idle interval, until ctx is done or a send fails.
 func (c *filledStream) fill(ctx context.Context) (err error) {
-	ticker := time.NewTicker(rest.KeepAliveInterval)
-	defer ticker.Stop()
+	tick := time.Tick(rest.KeepAliveInterval)
 	for err == nil {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-tick:
 		}
 		c.busy <- struct{}{}
 		if c.quiet && c.filler != nil {

@@ -76,7 +76,7 @@ func CheckRequest(next http.Handler) http.Handler {
 			Refuse(w, r, http.StatusMethodNotAllowed, errcode.Errorf(errcode.Method, "API calls must use POST"))
 			return
 		}
-		method := methodOf(r.URL.Path)
+		method := MethodOf(r.URL.Path)
 		if method == nil {
 			Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "unknown API method; see /openapi.yaml for the available methods"))
 			return
@@ -100,7 +100,7 @@ func CheckRequest(next http.Handler) http.Handler {
 // no body, and [Interceptor] hands the decoded message to the method.
 func (b *Budget) ReadBody(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		method := methodOf(r.URL.Path)
+		method := MethodOf(r.URL.Path)
 		if method.IsStreamingClient() {
 			serveStream(next, w, r)
 			return
@@ -236,8 +236,8 @@ func unwrap(body []byte) ([]byte, *errcode.Error) {
 	return body[envelopeSize:], nil
 }
 
-// methodOf returns the API method for a URL path, or nil.
-func methodOf(path string) protoreflect.MethodDescriptor {
+// MethodOf returns the API method for a URL path, or nil.
+func MethodOf(path string) protoreflect.MethodDescriptor {
 	service, method, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(service))
 	sd, ok := found.(protoreflect.ServiceDescriptor)

@@ -97,10 +97,9 @@ func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
 		return e
 	}
 	p := &spec.Outgoing.Presigned
-	for _, url := range append([]string{p.CompleteURL, p.AbortURL, p.ObjectURL}, p.PartURLs...) {
-		if e := r.checkFar("upload.presigned", url); e != nil {
-			return e
-		}
+	presigned := append([]string{p.CompleteURL, p.AbortURL, p.ObjectURL}, p.PartURLs...)
+	if e := r.checkFar("upload.presigned", presigned...); e != nil {
+		return e
 	}
 	for _, part := range spec.Outgoing.Form.Parts {
 		if e := r.checkNear(part.Source.URL(), "upload.form"); e != nil {

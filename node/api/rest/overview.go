@@ -32,14 +32,13 @@ type overview struct {
 
 // follow is a [source] that polls until ctx is done or an error occurs.
 func (o *overview) follow(ctx context.Context, send func(string, proto.Message) error) error {
-	ticker := time.NewTicker(pollInterval)
-	defer ticker.Stop()
+	tick := time.Tick(pollInterval)
 	for {
 		if err := o.poll(ctx, send); err != nil {
 			return err
 		}
 		select {
-		case <-ticker.C:
+		case <-tick:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

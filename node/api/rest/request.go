@@ -2,6 +2,7 @@ package rest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"io"
 	"maps"
@@ -11,8 +12,8 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"godwit/node/api/apigate"
 	"godwit/transfer/errcode"
 )
 
@@ -32,7 +33,7 @@ func rpcRequest(r *http.Request, procedure string, body []byte) *http.Request {
 // requestBody converts the parameters of a URL to the JSON request of a method. Values stay strings
 // where the API accepts strings, and the API validates them.
 func requestBody(procedure string, params url.Values) ([]byte, *errcode.Error) {
-	fields := methodOf(procedure).Input().Fields()
+	fields := apigate.MethodOf(procedure).Input().Fields()
 	object := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		field := fieldByName(fields, name)
@@ -52,23 +53,10 @@ func requestBody(procedure string, params url.Values) ([]byte, *errcode.Error) {
 	return body, nil
 }
 
-// methodOf returns the method descriptor for a procedure.
-func methodOf(procedure string) protoreflect.MethodDescriptor {
-	name := protoreflect.FullName(strings.ReplaceAll(strings.TrimPrefix(procedure, "/"), "/", "."))
-	found, err := protoregistry.GlobalFiles.FindDescriptorByName(name)
-	if err != nil {
-		panic(err) // the routes use generated constants
-	}
-	return found.(protoreflect.MethodDescriptor)
-}
-
 // fieldByName finds a field by its JSON or .proto name. It also tries the plural, so "status" matches "statuses".
 func fieldByName(fields protoreflect.FieldDescriptors, name string) protoreflect.FieldDescriptor {
 	for _, name := range []string{name, name + "s", name + "es"} {
-		if f := fields.ByJSONName(name); f != nil {
-			return f
-		}
-		if f := fields.ByTextName(name); f != nil {
+		if f := cmp.Or(fields.ByJSONName(name), fields.ByTextName(name)); f != nil {
 			return f
 		}
 	}

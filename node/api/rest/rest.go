@@ -5,6 +5,7 @@ package rest
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"connectrpc.com/connect/v2"
@@ -38,14 +39,15 @@ type Config struct {
 	Failure func(ctx context.Context, method string, err error) *connect.Error
 }
 
-// route maps a URL path to an API method.
-type route struct {
-	path, procedure string
+// Route maps a URL path to an API method.
+type Route struct {
+	// Path may contain the name of one request field in braces.
+	Path, Procedure string
 	// field is the request field that receives the path parameter, or "" for a list.
 	field string
 }
 
-var routes = []route{
+var routes = []Route{
 	{"/v1/summary", godwitv1connect.TransferServiceGetSummaryProcedure, ""},
 	{"/v1/transfers", godwitv1connect.TransferServiceListTransfersProcedure, ""},
 	{"/v1/transfers/{id}", godwitv1connect.TransferServiceGetTransferProcedure, "id"},
@@ -78,7 +80,7 @@ func New(cfg Config) http.Handler {
 	cfg.Transfers = &cachedTransfers{Transfers: cfg.Transfers, answers: map[string]*cachedAnswer{}}
 	mux := http.NewServeMux()
 	for _, route := range routes {
-		mux.Handle("GET "+route.path, cfg.Authorize(route.procedure, get{cfg, route}))
+		mux.Handle("GET "+route.Path, cfg.Authorize(route.Procedure, get{cfg, route}))
 	}
 	mux.HandleFunc(Prefix, refuseUnknown)
 	return mux
@@ -95,7 +97,7 @@ func refuseUnknown(w http.ResponseWriter, r *http.Request) {
 	}
 	paths := make([]string, len(routes))
 	for i, route := range routes {
-		paths[i] = route.path
+		paths[i] = route.Path
 	}
 	apigate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "not found; available routes are %s and /v1/transfers/{id}/content", strings.Join(paths, ", ")))
 }
@@ -103,7 +105,7 @@ func refuseUnknown(w http.ResponseWriter, r *http.Request) {
 // get serves one route.
 type get struct {
 	Config
-	route route
+	route Route
 }
 
 // ServeHTTP implements [http.Handler].
@@ -116,14 +118,14 @@ func (g get) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if g.route.field != "" {
 		params.Set(g.route.field, r.PathValue(g.route.field))
 	}
-	body, e := requestBody(g.route.procedure, params)
+	body, e := requestBody(g.route.Procedure, params)
 	switch {
 	case e != nil:
 		apigate.Refuse(w, r, http.StatusBadRequest, e)
-	case methodOf(g.route.procedure).IsStreamingServer():
+	case apigate.MethodOf(g.route.Procedure).IsStreamingServer():
 		g.watch(w, r, max(format, formatLines), body)
 	case format == formatJSON:
-		g.Calls.ServeHTTP(w, rpcRequest(r, g.route.procedure, body))
+		g.Calls.ServeHTTP(w, rpcRequest(r, g.route.Procedure, body))
 	default:
 		done, e := g.Watchers.Add(r.Context())
 		if e != nil {
@@ -135,19 +137,5 @@ func (g get) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Route describes a GET route for the OpenAPI document.
-type Route struct {
-	// Path may contain the name of one request field in braces.
-	Path string
-	// Procedure is the method of the API that the route calls.
-	Procedure string
-}
-
 // Routes returns the routes that call a method of the API.
-func Routes() []Route {
-	all := make([]Route, len(routes))
-	for i, r := range routes {
-		all[i] = Route{Path: r.path, Procedure: r.procedure}
-	}
-	return all
-}
+func Routes() []Route { return slices.Clone(routes) }

@@ -53,8 +53,8 @@ func TestDescription(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, route := range routes {
-		if doc.Paths[route.path].Get == nil {
-			t.Errorf("%s is not described", route.path)
+		if doc.Paths[route.Path].Get == nil {
+			t.Errorf("%s is not described", route.Path)
 		}
 	}
 }

@@ -61,8 +61,7 @@ type Completions interface {
 // completion returns a source that streams updates for a completion group until the group finishes.
 func (g get) completion(id string) source {
 	return func(ctx context.Context, send func(string, proto.Message) error) error {
-		ticker := time.NewTicker(pollInterval)
-		defer ticker.Stop()
+		tick := time.Tick(pollInterval)
 		var last *pb.CompletionGroup
 		for {
 			res, err := g.Completions.GetCompletionGroup(ctx, &pb.GetCompletionGroupRequest{Id: id})
@@ -77,7 +76,7 @@ func (g get) completion(id string) source {
 				return err
 			}
 			select {
-			case <-ticker.C:
+			case <-tick:
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
@@ -92,7 +91,7 @@ func hasEnded(g *pb.CompletionGroup) bool {
 // entries returns a source that streams a directory listing, one message per entry.
 func (g get) entries(r *http.Request, body []byte) (source, *errcode.Error) {
 	// Unlike other routes, this one makes the node contact a server, so cross-origin requests are rejected.
-	if http.NewCrossOriginProtection().Check(rpcRequest(r, g.route.procedure, body)) != nil {
+	if http.NewCrossOriginProtection().Check(rpcRequest(r, g.route.Procedure, body)) != nil {
 		return nil, errcode.Errorf(errcode.Origin, "cross-origin requests are not allowed")
 	}
 	req := &pb.ListEntriesRequest{}

@@ -58,8 +58,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 			}
 		})
 	})
-	alive := time.NewTicker(KeepAliveInterval)
-	defer alive.Stop()
+	alive := time.Tick(KeepAliveInterval)
 	for {
 		var err error
 		select {
@@ -68,7 +67,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 				return <-ended
 			}
 			err = s.write(message)
-		case <-alive.C:
+		case <-alive:
 			err = s.keepAlive()
 		}
 		if err != nil {

@@ -68,9 +68,9 @@ func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte
 		apigate.Refuse(w, r, e.Code.Info().HTTP, e)
 		return
 	}
-	s := &stream{w: w, control: http.NewResponseController(w), format: f, list: methodOf(g.route.procedure).IsStreamingServer()}
+	s := &stream{w: w, control: http.NewResponseController(w), format: f, list: apigate.MethodOf(g.route.Procedure).IsStreamingServer()}
 	err := s.run(r.Context(), from)
-	method := path.Base(g.route.procedure)
+	method := path.Base(g.route.Procedure)
 	switch {
 	case err == nil:
 		err = s.end()
@@ -86,7 +86,7 @@ func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte
 
 // source returns the function that produces the stream messages for the requested route.
 func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
-	switch g.route.procedure {
+	switch g.route.Procedure {
 	case godwitv1connect.TransferServiceGetTransferProcedure:
 		ids := []string{r.PathValue(g.route.field)}
 		return func(ctx context.Context, send func(string, proto.Message) error) error {

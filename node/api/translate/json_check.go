@@ -241,10 +241,7 @@ func fieldPath(md protoreflect.MessageDescriptor, at jsontext.Pointer) (path str
 
 // fieldNamed finds a field by its name in JSON or in the .proto file, or returns nil.
 func fieldNamed(md protoreflect.MessageDescriptor, key string) protoreflect.FieldDescriptor {
-	if field := md.Fields().ByJSONName(key); field != nil {
-		return field
-	}
-	return md.Fields().ByTextName(key)
+	return cmp.Or(md.Fields().ByJSONName(key), md.Fields().ByTextName(key))
 }
 
 // wrappers lists the enclosing fields that callers often leave out of a JSON request, for example by sending a

@@ -68,9 +68,7 @@ func fillOptional(m *pb.Transfer, view *record.View) {
 	m.CancelReason = namespace.PlainText(ns, st.CancelReason)
 	m.Stalled = nonzero(st.IsStalled(time.Now()))
 	m.Outages = nonzero(int32(st.Outages))
-	if view.Displaced != "" {
-		m.Displaced = new(namespace.Plain(view.Displaced))
-	}
+	m.Displaced = nonzero(namespace.Plain(view.Displaced))
 	m.Upload = fromUpload(st)
 	fillAfter(m, st)
 	m.AcknowledgeTime = moment(st.Acknowledged)

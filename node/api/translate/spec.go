@@ -94,10 +94,7 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	if e := link.CheckSchedule(m.GetLimitRateSchedule()); e != nil {
 		return WithField(e, "transfer.")
 	}
-	if e := expressibleUpload(m); e != nil {
-		return e
-	}
-	return cmp.Or(knownWords(m), checkTotalRate(m), refuseHiddenQueries(m))
+	return cmp.Or(expressibleUpload(m), knownWords(m), checkTotalRate(m), refuseHiddenQueries(m))
 }
 
 // maxTotalRate is the maximum length of a total rate schedule in bytes.
