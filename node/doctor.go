@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -124,11 +125,7 @@ func (d *doctor) note(area, check string, err error, well string) {
 func (d *doctor) probed(area string, report probe.Report) {
 	severities := map[probe.Outcome]Severity{probe.Pass: SeverityOK, probe.Warn: SeverityWarning}
 	for _, check := range report.Checks {
-		severity, known := severities[check.Outcome]
-		if !known {
-			severity = SeverityError
-		}
-		d.add(area, check.Name, severity, check.Detail)
+		d.add(area, check.Name, cmp.Or(severities[check.Outcome], SeverityError), check.Detail)
 	}
 }
 
@@ -320,9 +317,9 @@ func (d *doctor) fileRoots(cfg config.Config) {
 // features checks for optional features that make a file system fast and safe for godwit. godwit
 // also works without them.
 func (d *doctor) features(area, folder string) {
-	missing := map[bool]Severity{true: SeverityOK, false: SeverityWarning}
+	severities := map[bool]Severity{true: SeverityOK, false: SeverityWarning}
 	for _, f := range fileFeatures(folder) {
-		d.add(area, f.name, missing[f.there], f.detail)
+		d.add(area, f.name, severities[f.there], f.detail)
 	}
 }
 

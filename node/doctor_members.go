@@ -4,13 +4,13 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 	"syscall"
 
 	"godwit/actors"
 	"godwit/internal/panics"
 	"godwit/node/statestore"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 )
 
@@ -20,11 +20,9 @@ func (d *doctor) members(self *Node, records storage.RecordStore) {
 	leases, _ := statestore.MemberLeases(d.ctx, records) // an unreadable store is reported elsewhere
 	results := make([]*clusterpb.HelloResult, len(leases))
 	failures := make([]error, len(leases))
-	var all sync.WaitGroup
-	for i, lease := range leases {
-		all.Go(panics.Guard(d.ctx, func() { results[i], failures[i] = self.askHolder(d.ctx, lease) }))
-	}
-	all.Wait()
+	panics.ForEach(d.ctx, len(leases), leases, func(i int, lease *recordpb.Lease) {
+		results[i], failures[i] = self.askHolder(d.ctx, lease)
+	})
 	var others []actors.Member
 	for i, lease := range leases {
 		if err := failures[i]; err != nil && !errors.Is(err, syscall.ECONNREFUSED) { // a crashed node leaves its lease behind

@@ -93,12 +93,8 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 	if cfg.MemoryBudget != 0 { // an explicit budget overrides the memory limit check
 		full.Memory = config.Memory{Machine: full.Memory.Available()}
 	}
-	if err := os.MkdirAll(filepath.Join(full.DataDir, seatsFolder), 0o700); err != nil {
-		return nil, &config.Error{
-			Key:     "data-dir",
-			Message: "cannot create folder; choose another with --data-dir",
-			Err:     err,
-		}
+	if err := createDataDir(filepath.Join(full.DataDir, seatsFolder)); err != nil {
+		return nil, err
 	}
 	if !cfg.Library {
 		full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit becomes actors.Config.MaxFiles

@@ -21,12 +21,8 @@ const serveLock = "serve.lock"
 // lockDataDir creates the data dir and locks it for this process. On systems without locks, the
 // lease on the node's name is the only protection.
 func lockDataDir(dir string) (io.Closer, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, &config.Error{
-			Key:     "data-dir",
-			Message: "cannot create folder; choose another with --data-dir",
-			Err:     err,
-		}
+	if err := createDataDir(dir); err != nil {
+		return nil, err
 	}
 	lock, err := tryLock(filepath.Join(dir, serveLock))
 	switch {
@@ -40,12 +36,20 @@ func lockDataDir(dir string) (io.Closer, error) {
 	return lock, nil
 }
 
-// serviceRuns reports whether `serve` runs on a data dir.
-func serviceRuns(dir string) bool { return isLocked(filepath.Join(dir, serveLock)) }
+// createDataDir creates a data folder or a folder in it, unless it exists.
+func createDataDir(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return &config.Error{Key: "data-dir", Message: "cannot create folder; choose another with --data-dir", Err: err}
+	}
+	return nil
+}
 
-// isLocked reports whether a lock file is locked. It probes with a shared lock, so that concurrent probes do not
+// serviceRuns reports whether `serve` runs on a data dir.
+func serviceRuns(dir string) bool { return IsLocked(filepath.Join(dir, serveLock)) }
+
+// IsLocked reports whether a lock file is locked. It probes with a shared lock, so that concurrent probes do not
 // mistake each other for an owner. It does not create the file, because the node may run as another user.
-func isLocked(path string) bool {
+func IsLocked(path string) bool {
 	f, err := os.Open(path)
 	if err != nil {
 		return false
@@ -84,7 +88,7 @@ func (l locks) Close() (err error) {
 	return err
 }
 
-// tryLock retries every probeLockPoll for up to probeLockTimeout, because [isLocked] may be holding the lock briefly.
+// tryLock retries every probeLockPoll for up to probeLockTimeout, because [IsLocked] may be holding the lock briefly.
 const (
 	probeLockTimeout = 2 * time.Second
 	probeLockPoll    = 5 * time.Millisecond
@@ -99,7 +103,7 @@ func tryLock(path string) (io.Closer, error) {
 	}
 	free, err := disk.TryLock(f)
 	deadline := time.Now().Add(probeLockTimeout)
-	for err == nil && !free && !isLocked(path) && time.Now().Before(deadline) {
+	for err == nil && !free && !IsLocked(path) && time.Now().Before(deadline) {
 		time.Sleep(probeLockPoll)
 		free, err = disk.TryLock(f)
 	}

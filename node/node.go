@@ -372,8 +372,8 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Add(func() error { return n.reloadOn(aux, hangup) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.shortages.Watch(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.metered.Watch(aux) }, func(error) { cancelAux() })
-	g.Add(func() error { return n.checkRemotes(aux) }, func(error) { cancelAux() })
 	if !n.role.foreground {
+		g.Add(func() error { return n.checkRemotes(aux) }, func(error) { cancelAux() })
 		g.Add(func() error { return n.watchWarnings(aux) }, func(error) { cancelAux() })
 		g.Add(func() error { return n.restoreRevocations(aux) }, func(error) { cancelAux() })
 		g.Add(func() error { return n.lastSeen.keepSaving(aux, n.cfg.Logger) }, func(error) { cancelAux() })

@@ -31,14 +31,13 @@ const lookAgain = time.Minute
 
 // reloadOn reloads on each signal and whenever a file changes, until ctx is done.
 func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
-	ticker := time.NewTicker(lookAgain)
-	defer ticker.Stop()
+	tick := time.Tick(lookAgain)
 	seen := n.files()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-tick:
 			if slices.EqualFunc(n.files(), seen, unchanged) {
 				continue
 			}

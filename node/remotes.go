@@ -33,12 +33,8 @@ const remoteCheckInterval = time.Hour
 
 // checkRemotes reports unreadable remotes in the metrics until ctx is done.
 func (n *Node) checkRemotes(ctx context.Context) error {
-	ready := n.readiness.became
-	if n.role.foreground {
-		ready = nil
-	}
 	select {
-	case <-ready:
+	case <-n.Ready():
 	case <-ctx.Done():
 		return nil
 	}

@@ -110,7 +110,7 @@ func (g *remoteRegistry) find(ctx context.Context, name string, after time.Time)
 		e.read = began
 	case ctx.Err() != nil:
 		return nil, err
-	case e.remote != nil && errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable}):
+	case e.remote != nil && errcode.Has(err, errcode.StoreUnavailable):
 		e.read = time.Now()
 	default:
 		e.remote = nil
@@ -137,7 +137,7 @@ func (g *remoteRegistry) List(ctx context.Context, after string, limit int) (pag
 			page = append(page, r)
 		case errcode.Has(err, errcode.StoreCorrupt), errcode.Has(err, errcode.Quarantined):
 			page = append(page, remote.Remote{Name: namespace.Plain(name), SecretErr: backend.AsError(err)})
-		case !errors.Is(err, &errcode.Error{Code: errcode.RemoteNotFound}): // otherwise it was just removed
+		case !errcode.Has(err, errcode.RemoteNotFound): // otherwise it was just removed
 			return nil, false, err
 		}
 	}
@@ -235,7 +235,7 @@ func (g *remoteRegistry) change(ctx context.Context, name string, change func(*r
 // unfinished transfers use the remote.
 func (g *remoteRegistry) Delete(ctx context.Context, name string, force bool) error {
 	if !force {
-		if _, err := g.Get(ctx, name); errors.Is(err, &errcode.Error{Code: errcode.RemoteNotFound}) {
+		if _, err := g.Get(ctx, name); errcode.Has(err, errcode.RemoteNotFound) {
 			return err
 		}
 		if err := g.checkUnused(ctx, name); err != nil {

@@ -49,7 +49,7 @@ func seatFolder(dataDir, name string) string {
 	return filepath.Join(dataDir, seatsFolder, number)
 }
 
-func isTaken(folder string) bool { return isLocked(filepath.Join(folder, lockFile)) }
+func isTaken(folder string) bool { return IsLocked(filepath.Join(folder, lockFile)) }
 
 // takenSeats returns the folders of the seats whose nodes are alive.
 func takenSeats(dataDir string) []string {

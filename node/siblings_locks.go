@@ -66,7 +66,7 @@ func (l *sharedLocks) Lock(ctx context.Context, name string) (unlock func(), err
 }
 
 // TakeTurn implements [hostgate.Siblings]. The start of the last interval is kept in a file, because it must outlast a
-// command that sends one request and exits. If that file cannot be used, each process keeps to the limit by itself.
+// command that sends one request and exits. If that file cannot be used, each process keeps to the limit separately.
 func (l *sharedLocks) TakeTurn(name string, interval time.Duration) (retry time.Time) {
 	path := filepath.Join(filepath.Dir(l.file.Name()), fmt.Sprintf("rate-%x", xxhash.Sum64String(name)))
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)

@@ -23,13 +23,12 @@ func (n *Node) watchdog(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
-	ticker := time.NewTicker(interval / 2)
-	defer ticker.Stop()
+	tick := time.Tick(interval / 2)
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-tick:
 			if n.alive(ctx, interval/2) {
 				n.notify(daemon.SdNotifyWatchdog)
 			}

@@ -56,15 +56,15 @@ func (o *taskActions) hasChannel(name string) bool {
 // forTasks returns the callbacks with which the actors deliver webhooks and run commands. cluster is the cluster ID
 // that events carry as their source, and address is the API address used in their links.
 func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
-	finished := func(id string, at time.Time, c *actors.Completion, data []byte, err error) (webhook.Event, error) {
+	event := func(kind webhook.EventType, id string, at time.Time, subject string, data []byte) webhook.Event {
 		return webhook.Event{
-			Type:    webhook.EventCompletionFinished,
+			Type:    kind,
 			ID:      id,
 			Cluster: cluster,
-			Subject: c.State.Spec.ID,
+			Subject: subject,
 			Time:    at,
 			Data:    data,
-		}, err
+		}
 	}
 	return actors.TaskActions{
 		Deliver: o.node.scopes.Deliver,
@@ -77,24 +77,19 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 		Member: translate.FinishedMember,
 		Finished: func(id string, at time.Time, c *actors.Completion, members [][]byte) (webhook.Event, error) {
 			data, err := translate.Finished(*c, members)
-			return finished(id, at, c, data, err)
+			return event(webhook.EventCompletionFinished, id, at, c.State.Spec.ID, data), err
 		},
 		Summary: func(id string, at time.Time, c *actors.Completion) (webhook.Event, error) {
 			data, err := translate.FinishedSummary(*c, address)
-			return finished(id, at, c, data, err)
+			return event(webhook.EventCompletionFinished, id, at, c.State.Spec.ID, data), err
 		},
 		Notice: func(id string, at time.Time, t *task.State) (webhook.Event, error) {
 			if t.HasEventData() {
-				return webhook.Event{
-					Type:    eventType(t),
-					ID:      id,
-					Cluster: cluster,
-					Subject: cmp.Or(t.Transfer, t.CompletionGroup, t.Spec.Tag),
-					Time:    at,
-					Data:    []byte(t.Spec.Text),
-				}, nil
+				subject := cmp.Or(t.Transfer, t.CompletionGroup, t.Spec.Tag)
+				return event(eventType(t), id, at, subject, []byte(t.Spec.Text)), nil
 			}
-			return notice(id, cluster, at, t)
+			data, err := noticeData(t)
+			return event(webhook.EventNotification, id, at, cmp.Or(t.CompletionGroup, t.Transfer), data), err
 		},
 	}
 }
@@ -140,9 +135,9 @@ func (n *Node) missingCommand(ctx context.Context, command string) string {
 	return message + "; add it to the configuration of " + n.cfg.Name + " and restart that node before you redeliver the task"
 }
 
-// notice returns the webhook event for a notification. The event carries a human-readable text, an expiry time and a
-// tag; a notification replaces earlier ones with the same tag.
-func notice(id, cluster string, at time.Time, t *task.State) (webhook.Event, error) {
+// noticeData returns the data of a notification's event: a human-readable text, an expiry time and a tag. A notification
+// replaces earlier ones with the same tag.
+func noticeData(t *task.State) ([]byte, error) {
 	data := struct {
 		Text            string     `json:"text"`
 		Tag             string     `json:"tag,omitempty"`
@@ -158,13 +153,5 @@ func notice(id, cluster string, at time.Time, t *task.State) (webhook.Event, err
 	if !t.Spec.Expires.IsZero() {
 		data.Expires = &t.Spec.Expires
 	}
-	raw, err := json.Marshal(data)
-	return webhook.Event{
-		Type:    webhook.EventNotification,
-		ID:      id,
-		Cluster: cluster,
-		Subject: cmp.Or(t.CompletionGroup, t.Transfer),
-		Time:    at,
-		Data:    raw,
-	}, err
+	return json.Marshal(data)
 }

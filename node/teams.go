@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"godwit/actors"
+	"golang.org/x/sync/errgroup"
+
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/node/api/audit"
@@ -67,23 +68,16 @@ func (n *Node) openAudit() (err error) {
 func (m *member) announceTeams(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
-	var results []<-chan error
+	var all errgroup.Group
 	for _, other := range m.others() {
-		results = append(results, panics.Start(ctx, func() error {
-			_, err := m.Call(ctx, actors.Member{Name: other.Name, Incarnation: other.Incarnation, RemoteAddr: other.RemoteAddr}, kindTeams, nil)
-			if err != nil {
+		all.Go(panics.Func(ctx, func() error {
+			if _, err := m.Call(ctx, other, kindTeams, nil); err != nil {
 				return fmt.Errorf("notify node %s: %w", other.Name, err)
 			}
 			return nil
 		}))
 	}
-	var failure error
-	for _, result := range results {
-		if err := <-result; err != nil {
-			failure = err
-		}
-	}
-	return failure
+	return all.Wait()
 }
 
 // teams checks that the signing keys of the OIDC issuers are available, and that the stored namespaces and role

@@ -93,8 +93,7 @@ func (n *Node) warn(name string, cause error) {
 
 // watchWarnings periodically checks the warning conditions that can arise without a reload, until ctx is done.
 func (n *Node) watchWarnings(ctx context.Context) error {
-	ticker := time.NewTicker(warningInterval)
-	defer ticker.Stop()
+	tick := time.Tick(warningInterval)
 	for {
 		n.warnOfCertificate()
 		n.warn(warnDataDir, checkDataSpace(n.cfg))
@@ -108,7 +107,7 @@ func (n *Node) watchWarnings(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-tick:
 		}
 	}
 }

@@ -148,17 +148,8 @@ func (f Folder) tickets(followed bool) ([]*Ticket, error) {
 	return found, failed
 }
 
-// workerRunning reports whether a worker holds its lock. It probes with a shared lock, so that concurrent probes do not
-// mistake each other for a worker.
-func (f Folder) workerRunning(key string) bool {
-	lock, err := os.Open(f.path(key + workerSuffix))
-	if err != nil {
-		return false
-	}
-	defer release(lock)
-	free, err := disk.TryRLock(lock)
-	return err == nil && !free
-}
+// workerRunning reports whether a worker holds its lock.
+func (f Folder) workerRunning(key string) bool { return node.IsLocked(f.path(key + workerSuffix)) }
 
 // hasUsers reports whether any command is about to hand jobs to the worker with the given key. The caller must hold the
 // start lock.

@@ -112,5 +112,5 @@ func isTemporary(err error) bool {
 	if noBucket || storage.KindOf(err) == storage.ErrGone {
 		return false
 	}
-	return errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable})
+	return errcode.Has(err, errcode.StoreUnavailable)
 }

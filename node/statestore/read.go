@@ -53,7 +53,7 @@ func eachRecord(ctx context.Context, records storage.RecordStore, prefix string,
 				return err
 			}
 			for _, one := range found {
-				if err := visit(one); err != nil {
+				if err := visit(*one); err != nil {
 					return err
 				}
 			}
@@ -63,7 +63,7 @@ func eachRecord(ctx context.Context, records storage.RecordStore, prefix string,
 }
 
 // readAll reads records in parallel and returns those that exist, in order.
-func readAll(ctx context.Context, records storage.RecordStore, keys []string) ([]stored, error) {
+func readAll(ctx context.Context, records storage.RecordStore, keys []string) ([]*stored, error) {
 	all := make([]*stored, len(keys))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, key := range keys {
@@ -75,13 +75,7 @@ func readAll(ctx context.Context, records storage.RecordStore, keys []string) ([
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	var out []stored
-	for _, one := range all {
-		if one != nil {
-			out = append(out, *one)
-		}
-	}
-	return out, nil
+	return slices.DeleteFunc(all, func(one *stored) bool { return one == nil }), nil
 }
 
 // readOne returns nil for a record that does not exist.

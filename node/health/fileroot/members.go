@@ -119,8 +119,8 @@ func (w *Watcher) askFor(ctx context.Context, members []actors.Member, r *root, 
 }
 
 // Sees reports whether the file root at path contains the given marker file, on behalf of another node. The root's own
-// marker is reported only if this node can write to the folder, so that a node with a read-only snapshot does not cast
-// doubt on the real share.
+// marker is reported only if this node can write to the folder, so that a node with a read-only snapshot does not make the
+// real share look like a copy.
 func (w *Watcher) Sees(path, marker string) bool {
 	r := w.rootOf(path)
 	id, isMarker := strings.CutPrefix(marker, MarkerPrefix)

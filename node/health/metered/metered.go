@@ -72,13 +72,12 @@ func (w *Watcher) Watch(ctx context.Context) error {
 // Metered regularly, and waiting jobs call it in response to the changed callback.
 func (w *Watcher) poll(ctx context.Context) {
 	defer w.answer.Store(nil)
-	ticker := time.NewTicker(pollInterval)
-	defer ticker.Stop()
+	tick := time.Tick(pollInterval)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-tick:
 		}
 		if !w.wanted.Swap(false) {
 			return

@@ -20,7 +20,7 @@ type Cluster interface {
 	ConnectFrom(ctx context.Context, probingPeer string, to Target) error
 	// UsedBy asks a peer which servers it has reached recently; see [Servers.Used].
 	UsedBy(ctx context.Context, probingPeer string) []Target
-	// Divert is [actors.System.Divert].
+	// Divert is [actors.System.Reroute].
 	Divert([]actors.Stuck)
 	// SetNoRoute marks this node as degraded, or clears the mark if cause is "".
 	SetNoRoute(cause string)

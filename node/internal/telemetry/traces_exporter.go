@@ -27,7 +27,7 @@ type exporter struct {
 	failing bool
 	// closing is closed to stop retrying failed requests. ctx is canceled after the last request.
 	closing chan struct{}
-	ctx     context.Context //nolint:containedctx // of requests that the SDK begins by itself
+	ctx     context.Context //nolint:containedctx // for requests that the SDK starts
 }
 
 var _ otlptrace.Client = (*exporter)(nil)
