@@ -146,7 +146,7 @@ type CompleteOptions struct {
 	BeforeEnd func() error
 }
 
-// CRCDiffers reports whether a stored object has another CRC than the expected one. It is false if either is unknown.
+// CRCDiffers reports whether a stored object's CRC differs from the expected one. It is false if either is unknown.
 func (o CompleteOptions) CRCDiffers(stored Info) bool {
 	return stored.HasCRC64 && !o.NoCRC64 && stored.CRC64 != o.CRC64
 }

@@ -144,7 +144,7 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 		read, err = a.readBack(a.destination, 0, end)
 	}
 	isShort := 0 <= there.Size && there.Size < u.Size
-	isTaken := there.Exists || read.result == differs
+	nameInUse := there.Exists || read.result == differs
 	// remains is true if the file is definitely still on the server, meaning that no consumer has picked it up. We
 	// can't be sure of that for a file that has the full size but is unreadable.
 	remains := read.result == differs || isShort
@@ -155,7 +155,7 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 		return upload.Found{Answer: answer(u)}, nil
 	case read.isPrefix():
 		return upload.Found{Offset: read.equal}, nil
-	case isTaken && !u.Replace:
+	case nameInUse && !u.Replace:
 		return upload.Found{}, errIncomplete("upload was interrupted, and the partial file on the server cannot be verified")
 	case !remains && !u.Outgoing.RepeatUnsafe:
 		return upload.Found{}, errInterrupted()

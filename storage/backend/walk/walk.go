@@ -210,8 +210,8 @@ func (w *walker) wanted(entry item) bool {
 	w.skipping.Lock()
 	defer w.skipping.Unlock()
 	leadsToAfter := w.opts.Recursive && entry.isSubfolder() && strings.HasPrefix(w.opts.After, entry.Path)
-	isAhead := entry.Path > w.opts.After || leadsToAfter
-	return isAhead && !hidden(entry.Info, w.opts)
+	isInRange := entry.Path > w.opts.After || leadsToAfter
+	return isInRange && !hidden(entry.Info, w.opts)
 }
 
 // capacity returns how many bytes of entries the next folder may keep in memory.
