@@ -111,5 +111,5 @@ func (s boundStore) Abort(ctx context.Context, up backend.Upload) error {
 }
 
 func (s boundStore) Remove(ctx context.Context, at backend.Location) error {
-	return s.guard.Remove(ctx, at, s.PartWriter.Remove)
+	return s.guard.Change(ctx, at, s.PartWriter.Remove)
 }

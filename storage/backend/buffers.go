@@ -147,15 +147,13 @@ func (p *BufferPool) take(size int) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.inUse += int64(size)
-	if list := p.free[size]; len(list) > 0 {
-		p.idle -= int64(size)
+	if len(p.free[size]) > 0 {
 		return p.pop(size)
 	}
 	// Drop idle buffers of half this size. A stream's part size keeps doubling, so they would otherwise go unused until
 	// the stream finishes.
 	for size >= minOutgrown*2 && len(p.free[size/2]) > 0 {
 		p.pop(size / 2)
-		p.idle -= int64(size / 2)
 	}
 	p.dropIdle()
 	return nil
@@ -166,13 +164,13 @@ func (p *BufferPool) dropIdle() {
 	for class := range p.free {
 		for len(p.free[class]) > 0 && p.inUse+p.idle+max(p.withheld, p.reserve) > p.budget {
 			p.pop(class)
-			p.idle -= int64(class)
 		}
 	}
 }
 
 // pop removes and returns an idle buffer. p.mu must be held.
 func (p *BufferPool) pop(class int) []byte {
+	p.idle -= int64(class)
 	list := p.free[class]
 	last := len(list) - 1
 	buf := list[last]

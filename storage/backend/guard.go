@@ -45,23 +45,12 @@ const (
 // Permit returns an error if the requested access to url is not allowed. The caller must use the returned context for its
 // requests, so that writes stop if this node loses its lease.
 func (g Guard) Permit(ctx context.Context, use Access, url string) (context.Context, error) {
-	ctx, _, e := g.permit(ctx, use, url)
-	if e != nil {
-		return ctx, e
-	}
-	return ctx, nil
+	ctx, _, err := g.PermitWithRemote(ctx, use, url)
+	return ctx, err
 }
 
 // PermitWithRemote is like Permit, but also returns the remote's configuration, or nil if no remote is used.
 func (g Guard) PermitWithRemote(ctx context.Context, use Access, url string) (context.Context, *remote.Remote, error) {
-	ctx, r, e := g.permit(ctx, use, url)
-	if e != nil {
-		return ctx, nil, e
-	}
-	return ctx, r, nil
-}
-
-func (g Guard) permit(ctx context.Context, use Access, url string) (context.Context, *remote.Remote, *errcode.Error) {
 	if use&CleanUp != 0 && g.lease != nil {
 		name := redactedName(url)
 		if err := g.lease(ctx, "write", name); err != nil {

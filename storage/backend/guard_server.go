@@ -71,10 +71,10 @@ func (g Guard) renewed(ctx context.Context, used *remote.Remote, err error) bool
 // call runs an idempotent operation. It retries once if the credentials were rejected and have since been updated.
 func call[T any](ctx context.Context, g Guard, use Access, at Location, do func(context.Context, Location) (T, error)) (T, error) {
 	for repeated := false; ; repeated = true {
-		permitted, r, e := g.permit(ctx, use, at.URL())
-		if e != nil {
+		permitted, r, err := g.PermitWithRemote(ctx, use, at.URL())
+		if err != nil {
 			var none T
-			return none, e
+			return none, err
 		}
 		own := at
 		own.Headers, own.Network = g.login(r, at.Headers, at.Network)
@@ -143,10 +143,10 @@ func (g Guard) List(ctx context.Context, dir Location, opts ListOptions, list fu
 	}
 }
 
-// Remove wraps [Remover.Remove] or [FolderRemover.RemoveFolder] with an access check.
-func (g Guard) Remove(ctx context.Context, at Location, remove func(context.Context, Location) error) error {
+// Change guards an idempotent operation that creates, modifies or removes a file or folder.
+func (g Guard) Change(ctx context.Context, at Location, change func(context.Context, Location) error) error {
 	_, err := call(ctx, g, Change, at, func(ctx context.Context, at Location) (struct{}, error) {
-		return struct{}{}, remove(ctx, at)
+		return struct{}{}, change(ctx, at)
 	})
 	return err
 }
@@ -159,42 +159,21 @@ func (g Guard) Rename(ctx context.Context, from, to Location, rename func(ctx co
 	if place.OriginOf(from.URL()) != place.OriginOf(to.URL()) {
 		return errcode.Errorf(errcode.PathInvalid, "cannot rename a file across servers")
 	}
-	_, err := call(ctx, g, Change, from, func(ctx context.Context, from Location) (struct{}, error) {
+	return g.Change(ctx, from, func(ctx context.Context, from Location) error {
 		target := from
 		target.Place = to.Place
-		return struct{}{}, rename(ctx, from, target)
+		return rename(ctx, from, target)
 	})
-	return err
-}
-
-// CreateFolders guards [FolderCreator.CreateFolders].
-func (g Guard) CreateFolders(ctx context.Context, at Location, create func(context.Context, Location) error) error {
-	_, err := call(ctx, g, Change, at, func(ctx context.Context, at Location) (struct{}, error) {
-		return struct{}{}, create(ctx, at)
-	})
-	return err
-}
-
-// SetModTime guards [TimeSetter.SetModTime].
-func (g Guard) SetModTime(ctx context.Context, at Location, change TimeChange, set func(context.Context, Location, TimeChange) (string, error)) (string, error) {
-	return call(ctx, g, Change, at, func(ctx context.Context, at Location) (string, error) {
-		return set(ctx, at, change)
-	})
-}
-
-// SetMode guards [ModeSetter.SetMode].
-func (g Guard) SetMode(ctx context.Context, at Location, set func(context.Context, Location) error) error {
-	return g.CreateFolders(ctx, at, set) // requires the same access
 }
 
 // step calls do for one operation of an upload, after checking access and adding the remote's credentials to a copy of
 // u. It does not retry, because a failed operation may still have changed the upload session. If the credentials were
 // rejected and have since been updated, it returns a temporary failure so that the caller retries.
 func step[T any](ctx context.Context, g Guard, use Access, u *upload.Upload, do func(context.Context, *upload.Upload) (T, *upload.Failure)) (T, *upload.Failure) {
-	permitted, r, e := g.permit(ctx, use, u.URL)
-	if e != nil {
+	permitted, r, err := g.PermitWithRemote(ctx, use, u.URL)
+	if err != nil {
 		var none T
-		return none, &upload.Failure{Err: e}
+		return none, &upload.Failure{Err: AsError(err)}
 	}
 	own := *u
 	own.Headers, own.Network = g.login(r, u.Headers, u.Network)

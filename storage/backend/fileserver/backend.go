@@ -54,17 +54,17 @@ func (b *Backend) List(ctx context.Context, dir backend.Location, opts backend.L
 
 // Remove implements [backend.Remover].
 func (b *Backend) Remove(ctx context.Context, at backend.Location) error {
-	return b.Guard.Remove(ctx, at, b.unguarded.Remove)
+	return b.Guard.Change(ctx, at, b.unguarded.Remove)
 }
 
 // RemoveFolder implements [backend.FolderRemover].
 func (b *Backend) RemoveFolder(ctx context.Context, at backend.Location) error {
-	return b.Guard.Remove(ctx, at, b.unguarded.RemoveFolder)
+	return b.Guard.Change(ctx, at, b.unguarded.RemoveFolder)
 }
 
 // CreateFolders implements [backend.FolderCreator].
 func (b *Backend) CreateFolders(ctx context.Context, at backend.Location) error {
-	return b.Guard.CreateFolders(ctx, at, b.unguarded.CreateFolders)
+	return b.Guard.Change(ctx, at, b.unguarded.CreateFolders)
 }
 
 // Rename implements [backend.Renamer].

@@ -85,7 +85,7 @@ func (c *conn) dialPassive() (net.Conn, error) {
 	wire, err := c.dialPort(c.ctx, commands[1])
 	switch {
 	case err == nil:
-		c.quirks.prefer(commands[1])
+		c.quirks.pasvFirst.Store(commands[1] == "PASV")
 		return wire, nil
 	case !isRefusal(err):
 	case timedOut:

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 
-	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 )
 
 // createFolders implements CreateFolders without the access check.
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
-	return c.withPath(ctx, at, (*conn).makeFolders)
+	return c.withCleanPath(ctx, at, (*conn).makeFolders)
 }
 
 // makeFolders creates a folder and its parents. Negative replies are ignored, because the folder may already exist.
@@ -32,19 +31,11 @@ func (c *Client) RealPath(ctx context.Context, at backend.Location) (string, err
 }
 
 func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved string, _ error) {
-	u, invalid := c.parse(at.URL())
-	if invalid != nil {
-		return "", invalid
-	}
-	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) (err error) {
-		resolved, err = on.realPath(cmp.Or(pathOf(u), "."))
+	err := c.withPath(ctx, at, func(on *conn, name string) (err error) {
+		resolved, err = on.realPath(cmp.Or(name, "."))
 		return ignoreRefusal(err)
 	})
-	if err != nil {
-		return "", network.Describe(ctx, err, u.Host)
-	}
-	c.give(on)
-	return resolved, nil
+	return resolved, err
 }
 
 // realPath temporarily changes to folder and returns the path reported by PWD.

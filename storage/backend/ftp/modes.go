@@ -24,7 +24,7 @@ const ownerReadWrite = 0o600
 func (c *Client) Describe(ctx context.Context, at backend.Location) (backend.Info, error) {
 	return c.Guard.Stat(ctx, at, func(ctx context.Context, at backend.Location) (info backend.Info, _ error) {
 		info.Dir = strings.HasSuffix(at.URL(), "/")
-		err := c.withPath(ctx, at, func(on *conn, name string) (err error) {
+		err := c.withCleanPath(ctx, at, func(on *conn, name string) (err error) {
 			if info.Dir { // STAT would list the whole folder
 				info.Mode, err = on.modeFact(name)
 			} else {
@@ -38,12 +38,12 @@ func (c *Client) Describe(ctx context.Context, at backend.Location) (backend.Inf
 
 // SetMode implements [backend.ModeSetter] for files.
 func (c *Client) SetMode(ctx context.Context, at backend.Location, mode fs.FileMode) error {
-	return c.Guard.SetMode(ctx, at, func(ctx context.Context, at backend.Location) error {
+	return c.Guard.Change(ctx, at, func(ctx context.Context, at backend.Location) error {
 		if err := upload.MayChange(ctx); err != nil {
 			return err
 		}
 		var after fs.FileMode
-		err := c.withPath(ctx, at, func(on *conn, name string) (err error) {
+		err := c.withCleanPath(ctx, at, func(on *conn, name string) (err error) {
 			_, after, err = on.setMode(name, mode)
 			return err
 		})
@@ -56,8 +56,8 @@ func (c *Client) SetMode(ctx context.Context, at backend.Location, mode fs.FileM
 
 // CreateFolder implements [backend.ModeSetter].
 func (c *Client) CreateFolder(ctx context.Context, at backend.Location, mode fs.FileMode) error {
-	return c.Guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
-		return c.withPath(ctx, at, func(on *conn, name string) error {
+	return c.Guard.Change(ctx, at, func(ctx context.Context, at backend.Location) error {
+		return c.withCleanPath(ctx, at, func(on *conn, name string) error {
 			err := on.makeFolders(fileserver.Dir(name))
 			if err == nil {
 				err = on.run("MKD", name)
@@ -70,18 +70,27 @@ func (c *Client) CreateFolder(ctx context.Context, at backend.Location, mode fs.
 	})
 }
 
-// withPath calls use with a connection and the path of a location on its server.
+// withPath calls use with a connection and the path of a location on its server. If use returns a refusal, so does
+// withPath. Other errors are of type *errcode.Error.
 func (c *Client) withPath(ctx context.Context, at backend.Location, use func(on *conn, name string) error) error {
-	u, invalid := c.parse(at.URL())
-	if invalid != nil {
-		return invalid
+	u, err := c.parse(at.URL())
+	if err != nil {
+		return err
 	}
-	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error { return use(on, fileserver.Clean(pathOf(u))) })
+	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error { return use(on, pathOf(u)) })
+	if isRefusal(err) {
+		return err
+	}
 	if err != nil {
 		return network.Describe(ctx, err, u.Host)
 	}
 	c.give(on)
 	return nil
+}
+
+// withCleanPath is like withPath, but applies [fileserver.Clean] to the path.
+func (c *Client) withCleanPath(ctx context.Context, at backend.Location, use func(on *conn, name string) error) error {
+	return c.withPath(ctx, at, func(on *conn, name string) error { return use(on, fileserver.Clean(name)) })
 }
 
 // mode returns the permissions of a file, or 0 if it is missing or the server does not report them.

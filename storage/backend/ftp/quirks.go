@@ -22,13 +22,13 @@ type quirks struct {
 	sessions atomic.Int32
 	// takesPaths is set once the server has described a file outside the current folder.
 	takesPaths atomic.Bool
+	// pasvFirst is set if PASV worked after EPSV failed.
+	pasvFirst atomic.Bool
 
 	mu sync.Mutex
 	// breaks counts, for each command, how often the server closed the connection instead of replying. It is set to -1
 	// once the server replies to the command, which shows that the command is safe to send.
 	breaks map[string]int
-	// pasvFirst is set if PASV worked after EPSV failed.
-	pasvFirst bool
 }
 
 // quirksOf returns the known quirks of the server that the account connects to.
@@ -66,17 +66,8 @@ func (q *quirks) breaksOn(command string) bool {
 
 // passiveCommands returns the commands that request a data connection, in the order to try them.
 func (q *quirks) passiveCommands() [2]string {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.pasvFirst {
+	if q.pasvFirst.Load() {
 		return [2]string{"PASV", "EPSV"}
 	}
 	return [2]string{"EPSV", "PASV"}
-}
-
-// prefer makes one of the passive commands the first to try.
-func (q *quirks) prefer(command string) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.pasvFirst = command == "PASV"
 }

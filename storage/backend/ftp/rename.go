@@ -3,11 +3,9 @@ package ftp
 import (
 	"context"
 	"errors"
-	"net/url"
 	"path"
 	"strings"
 
-	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
@@ -25,7 +23,7 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	}
 	switch there, err := c.statFile(ctx, to); {
 	case errcode.IsMissing(err):
-		if err := c.checkNoFolder(ctx, to, target); err != nil {
+		if err := c.checkNoFolder(ctx, to, path.Base(target.Path)); err != nil {
 			return err
 		}
 	case errors.Is(err, backend.ErrFolder):
@@ -40,22 +38,17 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 
 // checkNoFolder fails with dest.exists if at is a folder or a symlink to one. Some servers report both as missing, and
 // a rename would replace the symlink.
-func (c *Client) checkNoFolder(ctx context.Context, at backend.Location, u *url.URL) error {
-	name := path.Base(u.Path)
+func (c *Client) checkNoFolder(ctx context.Context, at backend.Location, name string) error {
 	if _, _, aside := place.ParseAside(name); aside {
 		return nil
 	}
-	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error {
+	err := c.withPath(ctx, at, func(on *conn, folder string) error {
 		defer on.leave()
-		return on.changeFolder(pathOf(u))
+		return on.changeFolder(folder)
 	})
-	if isRefusal(err) {
-		return nil
-	}
 	if err != nil {
-		return network.Describe(ctx, err, u.Host)
+		return ignoreRefusal(err)
 	}
-	c.give(on)
 	if c.lacks(ctx, at, name) { // bucket-backed servers accept CWD to any folder
 		return nil
 	}
@@ -68,26 +61,19 @@ func (c *Client) Replace(ctx context.Context, from backend.Location, _ backend.B
 }
 
 func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) error {
-	u, err := c.parse(strings.TrimSuffix(from.URL(), "/"))
-	if err != nil {
-		return err
-	}
+	from.Place = place.Of(strings.TrimSuffix(from.URL(), "/"))
 	target, err := c.parse(to.URL())
 	if err != nil {
 		return err
 	}
-	on, err := c.command(ctx, c.accountFor(from.Request(), u), func(on *conn) error {
+	err = c.withPath(ctx, from, func(on *conn, name string) error {
 		if err := upload.MayChange(ctx); err != nil {
 			return err
 		}
-		return on.rename(pathOf(u), pathOf(target))
+		return on.rename(name, pathOf(target))
 	})
-	switch {
-	case err == nil:
-		c.give(on)
-		return nil
-	case isRefusal(err):
+	if isRefusal(err) {
 		return errcode.Errorf(errcode.Status, "failed to rename file: %v", err)
 	}
-	return network.Describe(ctx, err, u.Host)
+	return err
 }

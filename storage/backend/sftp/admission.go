@@ -150,10 +150,7 @@ func (r caller) ownHandle(opening *call) (string, error) {
 	maySuspect := r.resolves == nil && r.among > 0 && (c.limitsFiles(to) || time.Since(g.gaveUp) > suspicionPause)
 	switch {
 	case r.resolves != nil && err == nil:
-		c.lower(to, math.MaxInt, math.MaxInt)
-		known := c.limits[to]
-		known.files = min(known.files, max(r.resolves.users/2, 1))
-		c.limits[to] = known
+		c.changeLimits(to, func(l *limits) { l.files = min(l.files, max(r.resolves.users/2, 1)) })
 		r.resolves = nil
 		g.reserved = false
 		g.notify()

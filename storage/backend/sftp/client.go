@@ -128,6 +128,20 @@ func (c *Client) openRange(ctx context.Context, req backend.Request) (*backend.R
 // home folder, where a session begins.
 func pathOf(u *url.URL) string { return strings.TrimPrefix(u.Path, "/~/") }
 
+// withPath runs requests with the path of a location on its server. If the server rejects them, it returns the status.
+// Other errors are of type *errcode.Error.
+func (c *Client) withPath(ctx context.Context, at backend.Location, requests func(r caller, name string) error) error {
+	u, err := url.Parse(at.URL())
+	if err != nil {
+		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
+	}
+	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error { return requests(r, pathOf(u)) })
+	if optional(err) != nil {
+		return network.Describe(ctx, err, u.Host)
+	}
+	return err
+}
+
 // head stats a file without opening it, because delete-on-read servers allow a file to be opened only once.
 func (c *Client) head(ctx context.Context, req backend.Request, file download) (*backend.Response, error) {
 	var info fileserver.File

@@ -19,7 +19,7 @@ const (
 
 // CloneFolder implements [backend.FolderCloner].
 func (c *Client) CloneFolder(ctx context.Context, model, at backend.Location) error {
-	return c.Guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
+	return c.Guard.Change(ctx, at, func(ctx context.Context, at backend.Location) error {
 		original, err := url.Parse(model.URL())
 		if err != nil {
 			return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")

@@ -5,12 +5,9 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net/url"
 
-	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
-	"godwit/transfer/errcode"
 )
 
 // createFolders implements CreateFolders without the access check.
@@ -21,15 +18,7 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 // createWith calls create with the folder's path. It ignores rejections by the server, because the folder may already
 // exist.
 func (c *Client) createWith(ctx context.Context, at backend.Location, create func(r caller, name string) error) error {
-	u, err := url.Parse(at.URL())
-	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
-	}
-	requests := func(r caller) error { return create(r, fileserver.Clean(pathOf(u))) }
-	if err := c.inSession(ctx, c.accountFor(at.Request(), u), requests); optional(err) != nil {
-		return network.Describe(ctx, err, u.Host)
-	}
-	return nil
+	return optional(c.withPath(ctx, at, func(r caller, name string) error { return create(r, fileserver.Clean(name)) }))
 }
 
 // mayLackFolder reports whether err may be due to a missing parent folder. The protocol does not specify a status for
@@ -44,12 +33,7 @@ func (r caller) makeFolder(name string) error { return r.makeFolderWith(name, 0)
 
 // makeFolderWith is like makeFolder, but requests the given mode for the innermost folder, unless mode is 0.
 func (r caller) makeFolderWith(name string, mode fs.FileMode) error {
-	mkdir := func() error {
-		if mode == 0 {
-			return r.do(newPacket(packetMkdir, name).uint32(0))
-		}
-		return r.do(newPacket(packetMkdir, name).uint32(attrPermissions).uint32(uint32(mode.Perm())))
-	}
+	mkdir := func() error { return r.do(newPacket(packetMkdir, name).createMode(mode)) }
 	refusal := mkdir()
 	parent := fileserver.Dir(name)
 	if parent == name || !r.mayLackFolder(refusal) {
@@ -78,12 +62,8 @@ func (c *Client) realPath(ctx context.Context, at backend.Location) (string, err
 // resolve sends a REALPATH or READLINK request for a path on at's server, or for at itself if name is "". It returns ""
 // if the server rejects it.
 func (c *Client) resolve(ctx context.Context, at backend.Location, request byte, name string) (resolved string, _ error) {
-	u, err := url.Parse(at.URL())
-	if err != nil {
-		return "", errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
-	}
-	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
-		in, err := r.wait(r.start(newPacket(request, cmp.Or(name, pathOf(u), "."))), packetName)
+	err := c.withPath(ctx, at, func(r caller, own string) error {
+		in, err := r.wait(r.start(newPacket(request, cmp.Or(name, own, "."))), packetName)
 		var count uint32
 		if err == nil && in.ReadUint32(&count) && count == 1 {
 			readString(&in, &resolved)
@@ -91,7 +71,7 @@ func (c *Client) resolve(ctx context.Context, at backend.Location, request byte,
 		return err
 	})
 	if optional(err) != nil {
-		return "", network.Describe(ctx, err, u.Host)
+		return "", err
 	}
 	return resolved, nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -74,10 +73,7 @@ func (c *Client) rememberLogin(to account, l *login) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lower(to, math.MaxInt, math.MaxInt)
-	known := c.limits[to]
-	known.keyOnly = true
-	c.limits[to] = known
+	c.changeLimits(to, func(l *limits) { l.keyOnly = true })
 }
 
 // passwordMethod is an [ssh.ClientAuthCallback] that offers the password before the keys. A rejected password is not

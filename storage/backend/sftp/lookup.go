@@ -46,6 +46,15 @@ func (r caller) lookup(name string, lstat *call) (attributes, error) {
 	return found, err
 }
 
+// lstat queries a path without following symlinks. It lists the path's folder if the server rejects LSTAT.
+func (r caller) lstat(name string) (attributes, error) {
+	found, err := r.stat(packetLstat, name)
+	if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
+		return r.listed(name)
+	}
+	return found, err
+}
+
 // listed looks up a path by listing its parent folder.
 func (r caller) listed(name string) (attributes, error) {
 	var found *attributes

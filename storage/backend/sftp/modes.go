@@ -57,7 +57,7 @@ func (c *Client) describeAny(ctx context.Context, at backend.Location) (info bac
 
 // SetMode implements [backend.ModeSetter].
 func (c *Client) SetMode(ctx context.Context, at backend.Location, mode fs.FileMode) error {
-	return c.Guard.SetMode(ctx, at, func(ctx context.Context, at backend.Location) error {
+	return c.Guard.Change(ctx, at, func(ctx context.Context, at backend.Location) error {
 		return c.withAttributes(ctx, at, func(r caller, name string, found attributes) error {
 			return r.setMode(name, found, mode)
 		})
@@ -66,7 +66,7 @@ func (c *Client) SetMode(ctx context.Context, at backend.Location, mode fs.FileM
 
 // CreateFolder implements [backend.ModeSetter].
 func (c *Client) CreateFolder(ctx context.Context, at backend.Location, mode fs.FileMode) error {
-	return c.Guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
+	return c.Guard.Change(ctx, at, func(ctx context.Context, at backend.Location) error {
 		return c.createWith(ctx, at, func(r caller, name string) error { return r.makePrivateFolder(name, mode) })
 	})
 }

@@ -112,13 +112,17 @@ func (p packet) text(s string) packet   { return appendString(p, s) }
 func (p packet) uint32(n uint32) packet { return binary.BigEndian.AppendUint32(p, n) }
 func (p packet) offset(n int64) packet  { return binary.BigEndian.AppendUint64(p, uint64(n)) }
 
-// openPacket returns an OPEN request. mode holds the permissions of a new file, or 0 for the server's default.
-func openPacket(name string, flags uint32, mode fs.FileMode) packet {
-	p := newPacket(packetOpen, name).uint32(flags)
+// createMode appends the attributes of a new file or folder: its permissions, or none if mode is 0.
+func (p packet) createMode(mode fs.FileMode) packet {
 	if mode == 0 {
 		return p.uint32(0)
 	}
-	return p.uint32(attrPermissions).uint32(uint32(mode))
+	return p.uint32(attrPermissions).uint32(uint32(mode.Perm()))
+}
+
+// openPacket returns an OPEN request. mode holds the permissions of a new file, or 0 for the server's default.
+func openPacket(name string, flags uint32, mode fs.FileMode) packet {
+	return newPacket(packetOpen, name).uint32(flags).createMode(mode)
 }
 
 func syncPacket(handle string) packet { return newPacket(packetExtended, extensionSync).text(handle) }

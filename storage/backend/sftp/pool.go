@@ -318,7 +318,8 @@ func (c *Client) findLease(ctx context.Context, g *group, r leaseRequest) (*sess
 			}
 			return nil, err
 		}
-		c.lower(r.to, math.MaxInt, len(g.sessions)) // the server may be at its connection limit
+		// The server may be at its connection limit.
+		c.changeLimits(r.to, func(l *limits) { l.sessions = min(l.sessions, len(g.sessions)) })
 	}
 	return nil, ctx.Err()
 }
@@ -480,13 +481,13 @@ func (c *Client) limitsOf(to account) limits {
 	return limits{users: maxUsers, sessions: maxShared, files: math.MaxInt}
 }
 
-// lower reduces the account's limits to at most the given values. The caller must hold the lock.
-func (c *Client) lower(to account, users, sessions int) {
+// changeLimits records what was observed about an account, and keeps its limits for another limitMemory. The caller
+// must hold the lock.
+func (c *Client) changeLimits(to account, change func(*limits)) {
 	now := time.Now()
 	maps.DeleteFunc(c.limits, func(_ account, l limits) bool { return !now.Before(l.until) })
 	known := c.limitsOf(to)
-	known.users = min(known.users, users)
-	known.sessions = min(known.sessions, sessions)
+	change(&known)
 	known.until = now.Add(limitMemory)
 	c.limits[to] = known
 }
@@ -495,7 +496,7 @@ func (c *Client) lower(to account, users, sessions int) {
 func (s *sessionLease) limitUsers(users int) {
 	s.client.mu.Lock()
 	defer s.client.mu.Unlock()
-	s.client.lower(s.conn.account, users, math.MaxInt)
+	s.client.changeLimits(s.conn.account, func(l *limits) { l.users = min(l.users, users) })
 }
 
 // blameSharing is called when requests that the server rejected in a shared session succeed on their own, which

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net/url"
 
-	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
@@ -15,17 +13,10 @@ import (
 
 // removeFile implements Remove without the access check.
 func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
-	u, err := url.Parse(at.URL())
-	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
-	}
 	var isDir bool
-	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
+	err := c.withPath(ctx, at, func(r caller, name string) error {
 		// Check the type first, because some servers would also remove an empty folder.
-		found, err := r.stat(packetLstat, pathOf(u))
-		if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
-			found, err = r.listed(pathOf(u))
-		}
+		found, err := r.lstat(name)
 		isDir = err == nil && found.kind() == modeDir
 		if err != nil || isDir {
 			return err
@@ -33,8 +24,8 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 		if err := upload.MayChange(ctx); err != nil {
 			return err
 		}
-		err = r.remove(pathOf(u))
-		if isRefusal(err) && found.kind() == modeLink && r.do(newPacket(packetRmdir, pathOf(u))) == nil {
+		err = r.remove(name)
+		if isRefusal(err) && found.kind() == modeLink && r.do(newPacket(packetRmdir, name)) == nil {
 			return nil // Windows treats a link to a folder as a folder
 		}
 		return err
@@ -42,10 +33,8 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
-	case isRefusal(err):
-		return errcode.Errorf(errcode.Status, "failed to remove file%s", causeText(err))
 	case err != nil:
-		return network.Describe(ctx, err, u.Host)
+		return changeError(err, "failed to remove file"+causeText(err))
 	case isDir:
 		return errcode.Errorf(errcode.PathInvalid, "path is a folder")
 	}
@@ -54,12 +43,8 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 
 // removeFolder implements RemoveFolder without the access check.
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
-	u, err := url.Parse(at.URL())
-	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
-	}
-	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error { return r.do(newPacket(packetRmdir, pathOf(u))) })
-	return changeError(ctx, err, u.Host, "failed to remove folder"+causeText(err))
+	err := c.withPath(ctx, at, func(r caller, name string) error { return r.do(newPacket(packetRmdir, name)) })
+	return changeError(err, "failed to remove folder"+causeText(err))
 }
 
 // causeText formats the reason for a rejection as a message suffix.

@@ -2,8 +2,6 @@ package sftp
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"net/url"
 
 	"godwit/internal/network"
@@ -15,15 +13,14 @@ import (
 
 // renameFile implements Rename without the access check.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
-	u, err := url.Parse(from.URL())
-	target, targetErr := url.Parse(to.URL())
-	if err != nil || targetErr != nil {
+	target, err := url.Parse(to.URL())
+	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
-	oldName := fileserver.Clean(pathOf(u))
 	newName := fileserver.Clean(pathOf(target))
 	var taken bool
-	err = c.inSession(ctx, c.accountFor(from.Request(), u), func(r caller) error {
+	err = c.withPath(ctx, from, func(r caller, name string) error {
+		oldName := fileserver.Clean(name)
 		// Check the target first, because many servers overwrite files even when told not to.
 		_, err := r.lookup(newName, nil)
 		taken = err == nil
@@ -51,7 +48,7 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	if taken {
 		return fileserver.Exists()
 	}
-	return changeError(ctx, err, u.Host, "failed to rename file"+serverText(err))
+	return changeError(err, "failed to rename file"+serverText(err))
 }
 
 // Replace implements [backend.Mover].
@@ -60,21 +57,20 @@ func (c *Client) Replace(ctx context.Context, from backend.Location, _ backend.B
 }
 
 func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) error {
-	u, err := url.Parse(from.URL())
-	target, targetErr := url.Parse(to.URL())
-	if err != nil || targetErr != nil {
+	target, err := url.Parse(to.URL())
+	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
-	err = c.inSession(ctx, c.accountFor(from.Request(), u), func(r caller) error {
+	err = c.withPath(ctx, from, func(r caller, name string) error {
 		if err := upload.MayChange(ctx); err != nil {
 			return err
 		}
 		if r.extensions[extensionRename] {
-			return r.do(newPacket(packetExtended, extensionRename).text(pathOf(u)).text(pathOf(target)))
+			return r.do(newPacket(packetExtended, extensionRename).text(name).text(pathOf(target)))
 		}
-		return r.do(newPacket(packetRename, pathOf(u)).text(pathOf(target)))
+		return r.do(newPacket(packetRename, name).text(pathOf(target)))
 	})
-	return changeError(ctx, err, u.Host, "failed to rename file"+serverText(err))
+	return changeError(err, "failed to rename file"+serverText(err))
 }
 
 // Lstat implements [backend.LinkDescriber].
@@ -90,10 +86,7 @@ func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, 
 	name := fileserver.Clean(pathOf(u))
 	var found attributes
 	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) (err error) {
-		found, err = r.stat(packetLstat, name)
-		if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
-			found, err = r.listed(name)
-		}
+		found, err = r.lstat(name)
 		return err
 	})
 	if err != nil {
@@ -102,14 +95,11 @@ func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, 
 	return dirEntry{attributes: found}.info(), nil
 }
 
-// changeError converts the error from a mutating request, which may be nil. If the server rejected the request, the
-// result has the given message.
-func changeError(ctx context.Context, err error, host, message string) error {
-	switch {
-	case isRefusal(err):
+// changeError replaces an error status from the server with an error that has the given message. It returns other
+// errors, and nil, unchanged.
+func changeError(err error, message string) error {
+	if isRefusal(err) {
 		return errcode.Errorf(errcode.Status, "%s", message)
-	case err != nil:
-		return network.Describe(ctx, err, host)
 	}
-	return nil
+	return err
 }

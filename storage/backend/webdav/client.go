@@ -162,7 +162,7 @@ func (c *Client) isFolder(ctx context.Context, at backend.Location, home string)
 
 // RemoveVersion implements [backend.VersionRemover].
 func (c *Client) RemoveVersion(ctx context.Context, at backend.Location, etag string) error {
-	return c.Guard.Remove(ctx, at, func(ctx context.Context, at backend.Location) error {
+	return c.Guard.Change(ctx, at, func(ctx context.Context, at backend.Location) error {
 		return c.removeFile(ctx, at, etag)
 	})
 }
