@@ -3,6 +3,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"os"
 
@@ -45,8 +46,5 @@ func flock(f *os.File, how int) error {
 			}
 		}
 	})
-	if err != nil {
-		return err
-	}
-	return locked
+	return cmp.Or(err, locked)
 }

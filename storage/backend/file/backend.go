@@ -61,7 +61,9 @@ var _ backend.FileSystem = (*Backend)(nil)
 // New returns a Backend restricted to files under cfg.Roots, or an unrestricted one if there are no roots. It returns
 // ErrInvalid if a root is not a clean absolute path, and other error kinds if a root cannot be opened.
 func New(cfg Config) (*Backend, error) {
-	cfg = cfg.withDefaults()
+	if cfg.Buffers == nil {
+		cfg.Buffers = backend.NewBufferPool(defaultBuffers)
+	}
 	for _, root := range cfg.Roots {
 		if !filepath.IsAbs(root) || filepath.Clean(root) != root {
 			return nil, disk.Invalid("open objects", root, "file root must be a clean absolute path")
@@ -215,23 +217,16 @@ func (o *Backend) Sync(ctx context.Context, up backend.Upload) (err error) {
 	if err != nil {
 		return err
 	}
-	p, err := o.openUpload(ctx, op, up)
+	p, partial, err := o.openPartial(ctx, op, up, os.O_RDWR)
 	if err != nil {
 		return err
 	}
 	defer p.Close()
-	partial, err := p.openFile(up.ID, os.O_RDWR, 0)
-	if err != nil {
-		return noUpload(op, up, err)
-	}
 	defer partial.Close()
 	if err := o.syncParts(p, partial, up.ID); err != nil {
 		return o.discardParts(p, op, up, err)
 	}
-	if err := o.syncs.Sync(filepath.Dir(up.Name)); err != nil {
-		return o.fail(op, up.Name, err)
-	}
-	return nil
+	return o.fail(op, up.Name, o.syncs.Sync(filepath.Dir(up.Name)))
 }
 
 // syncParts syncs the partial file and its journal. If there is no journal, it does a full sync of the partial file,
@@ -284,10 +279,7 @@ func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 		return o.fail(op, up.Name, err)
 	}
 	p.dropClaim(up.ID, false)
-	if err := o.syncs.Sync(filepath.Dir(up.Name)); err != nil {
-		return o.fail(op, up.Name, err)
-	}
-	return nil
+	return o.fail(op, up.Name, o.syncs.Sync(filepath.Dir(up.Name)))
 }
 
 // Remove implements [backend.Remover]. It returns ErrInvalid if the path is not a regular file.
@@ -317,10 +309,7 @@ func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	case !info.Mode().IsRegular():
 		return notFile(op, name)
 	}
-	if err := o.removeObject(ctx, p); err != nil {
-		return o.fail(op, name, err)
-	}
-	return nil
+	return o.fail(op, name, o.removeObject(ctx, p))
 }
 
 // openNamed validates a path and opens its parent folder.
@@ -358,6 +347,25 @@ func (o *Backend) openUpload(ctx context.Context, op string, up backend.Upload) 
 	return p, err
 }
 
+// openPartial is like openUpload, but also opens the partial file with flag. The caller must close both.
+func (o *Backend) openPartial(ctx context.Context, op string, up backend.Upload, flag int) (*objectFolder, *os.File, error) {
+	p, err := o.openUpload(ctx, op, up)
+	if err != nil {
+		return nil, nil, err
+	}
+	partial, err := p.openFile(up.ID, flag, 0)
+	if err != nil {
+		_ = p.Close()
+		return nil, nil, noUpload(op, up, err)
+	}
+	return p, partial, nil
+}
+
+// tooShort returns the error for a partial file that lacks bytes that were written to it.
+func tooShort(op string, up backend.Upload) error {
+	return &storage.Error{Op: op, Name: up.Name, Kind: backend.ErrPartLost, Err: errors.New("partial file is too short")}
+}
+
 // noUpload returns the error to report when an upload's partial file or journal cannot be opened.
 func noUpload(op string, up backend.Upload, err error) error {
 	switch disk.KindOf(err, "") {
@@ -367,15 +375,17 @@ func noUpload(op string, up backend.Upload, err error) error {
 	return disk.Error(op, up.Name, storage.ErrUnavailable, err)
 }
 
-// fail converts a file system error to a storage error. A path that escapes its root results in ErrInvalid.
+// fail converts a file system error to a storage error, and returns nil for nil. A path that escapes its root results in
+// ErrInvalid.
 func (o *Backend) fail(op, name string, err error) error {
-	if errors.Is(err, fs.ErrExist) {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, fs.ErrExist):
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists, Err: err}
-	}
-	if errors.Is(err, backend.ErrLinkOutside) || isEscape(err) {
+	case errors.Is(err, backend.ErrLinkOutside), isEscape(err):
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrLinkOutside}
-	}
-	if errors.Is(err, backend.ErrOutside) {
+	case errors.Is(err, backend.ErrOutside):
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrOutside}
 	}
 	return diskError(op, name, err)

@@ -19,10 +19,3 @@ type Config struct {
 
 // defaultBuffers is the size in bytes of the default pool.
 const defaultBuffers = 16 << 20
-
-func (c Config) withDefaults() Config {
-	if c.Buffers == nil {
-		c.Buffers = backend.NewBufferPool(defaultBuffers)
-	}
-	return c
-}

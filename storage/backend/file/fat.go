@@ -95,10 +95,7 @@ func (o *Backend) reserveAgain(p *objectFolder, op string, up backend.Upload, pa
 	if err := o.syncClusters(p, partial); err != nil {
 		return o.discardParts(p, op, up, err)
 	}
-	if reserveErr != nil {
-		return o.fail(op, up.Name, reserveErr)
-	}
-	return nil
+	return o.fail(op, up.Name, reserveErr)
 }
 
 // syncClusters makes the space allocated to a partial file on FAT durable. It syncs the allocation table first, so that

@@ -36,10 +36,7 @@ func (o *Backend) inFolder(ctx context.Context, s step, at backend.Location, do 
 		return err
 	}
 	defer p.Close()
-	if err := do(ctx, p); err != nil {
-		return o.fail(s.op, name, err)
-	}
-	return nil
+	return o.fail(s.op, name, do(ctx, p))
 }
 
 // ignoreMissing returns nil if err indicates that a file or its parent folder does not exist, and err otherwise.

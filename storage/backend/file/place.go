@@ -195,8 +195,8 @@ func (o *Backend) makeFolders(top *os.Root, path string) error {
 }
 
 // lstat is like Lstat, but returns nil, nil if the file does not exist.
-func (p *objectFolder) lstat(name string) (fs.FileInfo, error) {
-	info, err := p.Lstat(name)
+func (f *folder) lstat(name string) (fs.FileInfo, error) {
+	info, err := f.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -206,17 +206,10 @@ func (c *publisher) reopen(syncErr error) error {
 // from an earlier part layout.
 func (c *publisher) trim(size int64) error {
 	if size < c.opts.Size {
-		return &storage.Error{
-			Op:   c.op,
-			Name: c.up.Name,
-			Kind: backend.ErrPartLost,
-			Err:  errors.New("partial file is too short"),
-		}
+		return tooShort(c.op, c.up)
 	}
 	if size > c.opts.Size {
-		if err := c.file.Truncate(c.opts.Size); err != nil {
-			return c.o.fail(c.op, c.up.Name, err)
-		}
+		return c.o.fail(c.op, c.up.Name, c.file.Truncate(c.opts.Size))
 	}
 	return nil
 }
@@ -247,10 +240,7 @@ func (c *publisher) publish(ctx context.Context) error {
 	if errors.Is(err, fs.ErrExist) && c.isLinked() {
 		err = c.remove(c.up.ID)
 	}
-	if err != nil {
-		return c.o.fail(c.op, c.up.Name, err)
-	}
-	return nil
+	return c.o.fail(c.op, c.up.Name, err)
 }
 
 // isLinked reports whether the object and the partial file are hard links to the same file.
@@ -273,10 +263,7 @@ func (c *publisher) replace() error {
 	default:
 		err = c.Rename(c.up.ID, c.base)
 	}
-	if err != nil {
-		return c.o.fail(c.op, c.up.Name, err)
-	}
-	return nil
+	return c.o.fail(c.op, c.up.Name, err)
 }
 
 // finish removes the journal and the claim, and then syncs the folder. If it synced first, a power loss could bring back a journal

@@ -173,23 +173,14 @@ func (o *Backend) ReadBack(ctx context.Context, up backend.Upload, size int64) (
 	if err != nil {
 		return nil, err
 	}
-	p, err := o.openUpload(ctx, op, up)
+	p, f, err := o.openPartial(ctx, op, up, os.O_RDONLY)
 	if err != nil {
 		return nil, err
 	}
 	defer p.Close()
-	f, err := p.openFile(up.ID, os.O_RDONLY, 0)
-	if err != nil {
-		return nil, noUpload(op, up, err)
-	}
 	info, err := f.Stat()
 	if err == nil && (size < 0 || size > info.Size()) {
-		err = &storage.Error{
-			Op:   op,
-			Name: up.Name,
-			Kind: backend.ErrPartLost,
-			Err:  errors.New("partial file is too short"),
-		}
+		err = tooShort(op, up)
 	}
 	if err != nil {
 		_ = f.Close()

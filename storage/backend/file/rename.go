@@ -62,11 +62,7 @@ func move(from, to *objectFolder) error {
 	if err := renameBetween(from, to, false); !isUnsupported(err) {
 		return err
 	}
-	_, err := to.Lstat(to.base)
-	if err == nil {
-		return fs.ErrExist
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
+	if err := to.checkFree(to.base); err != nil {
 		return err
 	}
 	return renameBetween(from, to, true)
@@ -88,12 +84,17 @@ func linkNew(f *folder, from, to string) error {
 // renameChecked renames a file after checking that the new name does not exist. It is used on file systems without hard
 // links, such as exFAT. It may replace a file that another program creates concurrently.
 func renameChecked(f *folder, from, to string) error {
-	_, err := f.Lstat(to)
-	if err == nil {
-		return fs.ErrExist
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
+	if err := f.checkFree(to); err != nil {
 		return err
 	}
 	return f.Rename(from, to)
+}
+
+// checkFree returns fs.ErrExist if the folder has an entry with that name.
+func (f *folder) checkFree(name string) error {
+	info, err := f.lstat(name)
+	if info != nil {
+		return fs.ErrExist
+	}
+	return err
 }

@@ -25,15 +25,11 @@ func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 	if err != nil {
 		return nil, err
 	}
-	p, err := o.openUpload(ctx, op, up)
+	p, f, err := o.openPartial(ctx, op, up, os.O_RDONLY)
 	if err != nil {
 		return nil, err
 	}
 	defer p.Close()
-	f, err := p.openFile(up.ID, os.O_RDONLY, 0)
-	if err != nil {
-		return nil, noUpload(op, up, err)
-	}
 	defer f.Close()
 	o.trimClusters(p, up.ID)
 	known, err := o.readJournal(p, f, up.ID)
@@ -106,19 +102,17 @@ func (o *Backend) intact(ctx context.Context, f *os.File, journal []backend.Part
 			continue
 		}
 		tried[part] = true
-		if trusted[part.Number] == part && part.Offset+part.Size <= info.Size() {
-			found[part.Number] = true
-			parts = append(parts, part)
-			continue
+		if trusted[part.Number] != part || part.Offset+part.Size > info.Size() {
+			sum, err := checksum(ctx, io.NewSectionReader(f, part.Offset, part.Size), buf)
+			if err != nil {
+				return nil, err
+			}
+			if sum != (contentSum{part.Size, part.CRC64}) {
+				continue
+			}
 		}
-		crc, err := checksum(ctx, io.NewSectionReader(f, part.Offset, part.Size), buf)
-		if err != nil {
-			return nil, err
-		}
-		if crc == (contentSum{part.Size, part.CRC64}) {
-			found[part.Number] = true
-			parts = append(parts, part)
-		}
+		found[part.Number] = true
+		parts = append(parts, part)
 	}
 	slices.SortFunc(parts, func(a, b backend.Part) int { return a.Number - b.Number })
 	return parts, nil

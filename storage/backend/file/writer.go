@@ -77,14 +77,9 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 	if beginning.Size < 0 || beginning.Size > size {
 		return nil, disk.Invalid(op, up.Name, "resume offset is outside the part")
 	}
-	p, err := o.openUpload(ctx, op, up)
+	p, file, err := o.openPartial(ctx, op, up, os.O_WRONLY)
 	if err != nil {
 		return nil, err
-	}
-	file, err := p.openFile(up.ID, os.O_WRONLY, 0)
-	if err != nil {
-		_ = p.Close()
-		return nil, noUpload(op, up, err)
 	}
 	if err := o.reserveAgain(p, op, up, file, beginning.Offset+size); err != nil {
 		_ = file.Close()
