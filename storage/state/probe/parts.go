@@ -17,7 +17,7 @@ import (
 func Parts(ctx context.Context, store backend.PartWriter, at backend.Location) Report {
 	p := &objectProbe{store: store, at: at}
 	defer p.cleanup(ctx)
-	var report Report
+	report := Report{Safe: true}
 	for _, check := range []struct {
 		name string
 		run  func(context.Context) finding
@@ -34,7 +34,7 @@ func Parts(ctx context.Context, store backend.PartWriter, at backend.Location) R
 			break
 		}
 	}
-	return report.withSafe()
+	return report
 }
 
 // objectProbe holds the state for one run of the object store checks.

@@ -105,11 +105,11 @@ func probeRecords(ctx context.Context, rs storage.RecordStore, prefix string, ro
 		all.Go(func() { findings[i] = repeat(ctx, check.rounds, check.run) })
 	}
 	all.Wait()
-	var report Report
+	report := Report{Safe: true}
 	for i, check := range checks {
 		report.add(check.name, findings[i])
 	}
-	return report.withSafe()
+	return report
 }
 
 // finding is the outcome of one check.
@@ -160,15 +160,7 @@ func repeat(ctx context.Context, rounds int, run func(context.Context) finding) 
 
 func (r *Report) add(name string, f finding) {
 	r.Checks = append(r.Checks, Check{Name: name, Outcome: f.outcome, Detail: f.detail, Err: f.err})
-}
-
-// withSafe sets Safe.
-func (r Report) withSafe() Report {
-	r.Safe = true
-	for _, c := range r.Checks {
-		if c.Outcome == Fail || c.Outcome == Unknown {
-			r.Safe = false
-		}
+	if f.outcome == Fail || f.outcome == Unknown {
+		r.Safe = false
 	}
-	return r
 }

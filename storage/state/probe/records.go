@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage"
 )
@@ -18,22 +20,16 @@ type recordProbe struct {
 	store  storage.RecordStore
 	folder string
 
+	// unique makes keys and bodies unique.
+	unique atomic.Int64
+
 	mu   sync.Mutex
 	keys []string // all keys ever written, guarded by mu
-	n    int      // makes keys and bodies unique, guarded by mu
-}
-
-// unique returns a number that this probe has not used.
-func (p *recordProbe) unique() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.n++
-	return p.n
 }
 
 // key returns a fresh key that will be cleaned up.
 func (p *recordProbe) key() string {
-	key := fmt.Sprintf("%s/%d", p.folder, p.unique())
+	key := fmt.Sprintf("%s/%d", p.folder, p.unique.Add(1))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.keys = append(p.keys, key)
@@ -41,24 +37,18 @@ func (p *recordProbe) key() string {
 }
 
 // body returns a unique record body.
-func (p *recordProbe) body() []byte { return fmt.Appendf(nil, "%s body %d", p.folder, p.unique()) }
+func (p *recordProbe) body() []byte { return fmt.Appendf(nil, "%s body %d", p.folder, p.unique.Add(1)) }
 
 // cleanup removes all of the probe's records, even if ctx is done. Errors are ignored, because leftover records are
 // small and have unique names.
 func (p *recordProbe) cleanup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	for keys := range slices.Chunk(p.keys, racers) {
-		var all sync.WaitGroup
-		for _, key := range keys {
-			all.Go(func() {
-				if rec, err := p.store.Get(ctx, key); err == nil {
-					_ = p.store.Delete(ctx, key, rec.Version)
-				}
-			})
+	panics.ForEach(ctx, racers, p.keys, func(_ int, key string) {
+		if rec, err := p.store.Get(ctx, key); err == nil {
+			_ = p.store.Delete(ctx, key, rec.Version)
 		}
-		all.Wait()
-	}
+	})
 }
 
 // errFalseRejection indicates that the store rejected a write whose precondition holds.
@@ -68,23 +58,17 @@ var errFalseRejection = errors.New("store rejects valid conditional writes")
 // considered incompatible. A single rejection may be caused by a lagging replica.
 const maxFalseRejections = 4
 
-// repeatRejected retries request while it returns errFalseRejection, up to maxFalseRejections attempts.
-func repeatRejected(ctx context.Context, request func() error) error {
-	return retry.Do(ctx, retry.Policy{
-		Retries:   maxFalseRejections - 1,
-		Retryable: func(err error) bool { return errors.Is(err, errFalseRejection) },
-		Backoff:   retry.Jitter(100*time.Millisecond, time.Second),
-	}, request)
+// whileRejected retries a request while it returns errFalseRejection, up to maxFalseRejections attempts.
+var whileRejected = retry.Policy{
+	Retries:   maxFalseRejections - 1,
+	Retryable: func(err error) bool { return errors.Is(err, errFalseRejection) },
+	Backoff:   retry.Jitter(100*time.Millisecond, time.Second),
 }
 
 // write performs a conditional write and determines its outcome with Settle. If old is empty, it
 // creates the record.
-func (p *recordProbe) write(ctx context.Context, key string, body []byte, old storage.Version) (version storage.Version, err error) {
-	err = repeatRejected(ctx, func() (err error) {
-		version, err = p.writeOnce(ctx, key, body, old)
-		return err
-	})
-	return version, err
+func (p *recordProbe) write(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
+	return retry.Get(ctx, whileRejected, func() (storage.Version, error) { return p.writeOnce(ctx, key, body, old) })
 }
 
 func (p *recordProbe) writeOnce(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
@@ -234,7 +218,7 @@ func (p *recordProbe) staleDelete(ctx context.Context) finding {
 	case !errors.Is(err, storage.ErrMismatch):
 		return unknown(err)
 	}
-	err = repeatRejected(ctx, func() error {
+	err = retry.Do(ctx, whileRejected, func() error {
 		err := p.store.Delete(ctx, key, v2)
 		if errors.Is(err, storage.ErrMismatch) {
 			return errFalseRejection

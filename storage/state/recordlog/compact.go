@@ -211,8 +211,7 @@ func (c *compaction) copyLive(end int64) error {
 
 // copyDamage adds an entry for each key that is known to be damaged. The caller must hold mu.
 func (c *compaction) copyDamage() error {
-	hashes := make(map[uint64]uint64, len(c.old.damage.hashes))
-	maps.Copy(hashes, c.old.damage.hashes)
+	hashes := maps.Clone(c.old.damage.hashes)
 	c.old.keys.ascend("", func(s location) bool {
 		hash := hashKey(s.key)
 		if seq := hashes[hash]; s.damaged || seq > s.seq {

@@ -31,7 +31,6 @@ type location struct {
 // never needs sorting. It is not safe for concurrent use.
 type index struct {
 	blocks [][]location
-	len    int
 }
 
 // unsortedKeys collects a whole log's entries, grouped by key prefix. A size of 0 marks a deletion. Sorting each group
@@ -55,7 +54,6 @@ func (u unsortedKeys) sorted() (k index) {
 		for block := range slices.Chunk(part, blockSize) {
 			k.blocks = append(k.blocks, withAdjacentKeys(slices.Clone(block)))
 		}
-		k.len += len(part)
 	}
 	return k
 }
@@ -74,9 +72,11 @@ func withAdjacentKeys(block []location) []location {
 	return block
 }
 
-// search returns the index of the block in which key belongs, and the key's position within that block. There must be
-// at least one block.
+// search returns the index of the block in which key belongs, and the key's position within that block.
 func (k *index) search(key string) (block, at int, ok bool) {
+	if len(k.blocks) == 0 {
+		return 0, 0, false
+	}
 	block, found := slices.BinarySearchFunc(k.blocks, key, func(b []location, key string) int {
 		return strings.Compare(b[0].key, key)
 	})
@@ -91,9 +91,6 @@ func (k *index) search(key string) (block, at int, ok bool) {
 
 // get returns the location of key.
 func (k *index) get(key string) (location, bool) {
-	if len(k.blocks) == 0 {
-		return location{}, false
-	}
 	block, at, ok := k.search(key)
 	if !ok {
 		return location{}, false
@@ -105,7 +102,6 @@ func (k *index) get(key string) (location, bool) {
 func (k *index) set(s location) (old location, replaced bool) {
 	if len(k.blocks) == 0 {
 		k.blocks = [][]location{{s}}
-		k.len = 1
 		return location{}, false
 	}
 	block, at, ok := k.search(s.key)
@@ -121,7 +117,6 @@ func (k *index) set(s location) (old location, replaced bool) {
 		b = append(make([]location, 0, len(b)+blockGrowth), b...)
 	}
 	k.blocks[block] = slices.Insert(b, at, s)
-	k.len++
 	if len(k.blocks[block]) > blockSize {
 		k.split(block, at)
 	}
@@ -142,15 +137,11 @@ func (k *index) split(block, at int) {
 
 // remove removes key and returns its location.
 func (k *index) remove(key string) (old location, ok bool) {
-	if len(k.blocks) == 0 {
-		return location{}, false
-	}
 	block, at, ok := k.search(key)
 	if !ok {
 		return location{}, false
 	}
 	old = k.blocks[block][at]
-	k.len--
 	k.blocks[block] = slices.Delete(k.blocks[block], at, at+1)
 	if len(k.blocks[block]) == 0 {
 		k.blocks = slices.Delete(k.blocks, block, block+1)
@@ -178,9 +169,6 @@ func (k *index) list(prefix, startAfter string, limit int) []string {
 
 // ascend calls visit for the locations in order, starting at a key, until visit returns false.
 func (k *index) ascend(from string, visit func(location) bool) {
-	if len(k.blocks) == 0 {
-		return
-	}
 	block, at, _ := k.search(from)
 	for ; block < len(k.blocks); block, at = block+1, 0 {
 		for _, s := range k.blocks[block][at:] {

@@ -49,8 +49,8 @@ func TestIndexIsASortedMap(t *testing.T) {
 			"": func(t *rapid.T) {
 				name := key.Draw(t, "key")
 				s, ok := k.get(name)
-				if was, there := model[name]; ok != there || was != s.seq || k.len != len(model) {
-					t.Fatalf("%v, %v, %d keys", s, ok, k.len)
+				if was, there := model[name]; ok != there || was != s.seq || k.count() != len(model) {
+					t.Fatalf("%v, %v, %d keys", s, ok, k.count())
 				}
 			},
 		})
@@ -71,7 +71,7 @@ func TestUnsortedKeys(t *testing.T) {
 				want.remove(name)
 			}
 		}
-		if got := unsorted.sorted(); got.len != want.len || !slices.Equal(slices.Concat(got.blocks...), slices.Concat(want.blocks...)) {
+		if got := unsorted.sorted(); got.count() != want.count() || !slices.Equal(slices.Concat(got.blocks...), slices.Concat(want.blocks...)) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 	})
@@ -99,11 +99,19 @@ func TestIndexBlocks(t *testing.T) {
 			}
 		}
 		all := k.list("", "", n)
-		if !slices.IsSorted(all) || len(all) != k.len || len(all) != n-(n+2)/3 {
-			t.Errorf("%s: %d keys listed, %d known", name, len(all), k.len)
+		if !slices.IsSorted(all) || len(all) != k.count() || len(all) != n-(n+2)/3 {
+			t.Errorf("%s: %d keys listed, %d known", name, len(all), k.count())
 		}
 		if name == "ascending" && len(k.blocks) > n/blockSize+1 {
 			t.Errorf("ascending keys fill %d blocks", len(k.blocks))
 		}
 	}
+}
+
+// count returns the number of keys.
+func (k *index) count() (n int) {
+	for _, block := range k.blocks {
+		n += len(block)
+	}
+	return n
 }
