@@ -23,7 +23,8 @@ func TestPriorityAndPreconditionAreIndependent(t *testing.T) {
 		"precondition first":  {storage.WithPriority(checked, storage.PriorityLease), storage.PriorityLease, stale},
 		"priority first":      {storage.WithPrecondition(urgent, fail), storage.PriorityLease, stale},
 	} {
-		priority, err := storage.PriorityOf(tt.ctx), storage.CheckPrecondition(tt.ctx)
+		priority := storage.PriorityOf(tt.ctx)
+		err := storage.CheckPrecondition(tt.ctx)
 		if priority != tt.priority || !errors.Is(err, tt.err) {
 			t.Errorf("%s: got priority %d and %v, want %d and %v", name, priority, err, tt.priority, tt.err)
 		}
