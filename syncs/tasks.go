@@ -162,20 +162,11 @@ func (r *Run) explanation(cause plan.Failure) string {
 // notifications returns the tasks that deliver notice to the configured channels. Their expiry is measured from the
 // given time.
 func (s *State) notifications(notice request.Notice, at time.Time, idOf func(purpose string) string) (tasks []task.State) {
+	success := notice.Status == string(StatusSucceeded)
 	for i, n := range s.Spec.Notifications {
-		template := n.Failure
-		if notice.Status == string(StatusSucceeded) {
-			template = n.Success
+		if spec, ok := task.Notifying(n, notice, success, at); ok {
+			tasks = append(tasks, task.State{ID: idOf(fmt.Sprint("notification ", i)), Spec: spec})
 		}
-		text, err := notice.Render(template)
-		if err != nil || text == "" {
-			continue
-		}
-		t := task.Spec{Kind: task.Notification, Text: text, Channel: n.Channel, Tag: n.Tag}
-		if n.TTL > 0 {
-			t.Expires = at.Add(n.TTL)
-		}
-		tasks = append(tasks, task.State{ID: idOf(fmt.Sprint("notification ", i)), Spec: t})
 	}
 	return tasks
 }

@@ -65,20 +65,10 @@ func announcements(s *transfer.State) []task.State {
 	var out []task.State
 	notice, success := s.Notice()
 	for i, n := range s.Spec.Notifications {
-		template := n.Failure
-		if success {
-			template = n.Success
+		if spec, ok := task.Notifying(n, notice, success, s.Updated.UTC()); ok {
+			spec.Headers = tracing.Carry(nil, s.Spec.Traceparent)
+			out = append(out, task.State{ID: announcementID(s, i), Spec: spec, Transfer: s.Spec.ID})
 		}
-		text, err := notice.Render(template)
-		if err != nil || text == "" {
-			continue
-		}
-		spec := task.Spec{Kind: task.Notification, Text: text, Channel: n.Channel, Tag: n.Tag}
-		spec.Headers = tracing.Carry(nil, s.Spec.Traceparent)
-		if n.TTL > 0 {
-			spec.Expires = s.Updated.Add(n.TTL).UTC()
-		}
-		out = append(out, task.State{ID: announcementID(s, i), Spec: spec, Transfer: s.Spec.ID})
 	}
 	return out
 }

@@ -28,22 +28,9 @@ func (m *machine) notifications() []Effect {
 	}
 	var out []Effect
 	for i, n := range m.Spec.Notifications {
-		template := n.Failure
-		if success {
-			template = n.Success
-		}
-		// Ignore rendering errors, which can occur only if the template was never validated.
-		if text, err := notice.Render(template); err == nil && text != "" {
-			out = append(out, Notify{Index: i, ID: notificationID(m.Spec.ID, m.Run, i), Spec: m.notification(n, text)})
+		if spec, ok := task.Notifying(n, notice, success, m.now); ok {
+			out = append(out, Notify{Index: i, ID: notificationID(m.Spec.ID, m.Run, i), Spec: spec})
 		}
 	}
 	return out
-}
-
-func (m *machine) notification(n request.Notification, text string) task.Spec {
-	spec := task.Spec{Kind: task.Notification, Text: text, Channel: n.Channel, Tag: n.Tag}
-	if n.TTL > 0 {
-		spec.Expires = m.now.Add(n.TTL)
-	}
-	return spec
 }

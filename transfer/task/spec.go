@@ -46,7 +46,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		n.Expires = s.Expires
 		return n, checkNotification(s)
 	}
-	return n, invalid(errcode.Enum, "kind", "task kind must be WEBHOOK, EXEC, SUBMIT or NOTIFICATION")
+	return n, errcode.Invalid(errcode.Enum, "kind", "task kind must be WEBHOOK, EXEC, SUBMIT or NOTIFICATION")
 }
 
 // Limits of Hook.Timeout.
@@ -64,11 +64,11 @@ func normalizeHook(h Hook) (Hook, *errcode.Error) {
 	for _, header := range headers {
 		lower := strings.ToLower(header.Name)
 		if lower == "content-type" || strings.HasPrefix(lower, "webhook-") || strings.HasPrefix(lower, "ce-") {
-			return h, invalid(errcode.HeaderResrvd, "webhook.headers", "%s is set by godwit and cannot be overridden", header.Name)
+			return h, errcode.Invalid(errcode.HeaderResrvd, "webhook.headers", "%s is set by godwit and cannot be overridden", header.Name)
 		}
 	}
 	if h.Timeout != 0 && (h.Timeout < minTimeout || h.Timeout > maxTimeout) {
-		return h, invalid(errcode.Duration, "webhook.timeout", "webhook timeout must be between 1 second and 10 minutes")
+		return h, errcode.Invalid(errcode.Duration, "webhook.timeout", "webhook timeout must be between 1 second and 10 minutes")
 	}
 	h.Headers = headers
 	return h, nil
@@ -105,7 +105,7 @@ func (s Spec) with(by Spec) Spec {
 
 func checkNotification(s Spec) *errcode.Error {
 	if s.Text == "" || len(s.Text) > maxText || !utf8.ValidString(s.Text) {
-		return invalid(errcode.Template, "text", "text must be 1 to %d bytes of valid UTF-8", maxText)
+		return errcode.Invalid(errcode.Template, "text", "text must be 1 to %d bytes of valid UTF-8", maxText)
 	}
 	return checkName(s.Channel, "channel", errcode.Channel)
 }
@@ -116,14 +116,7 @@ func checkName(name, field string, code errcode.Code) *errcode.Error {
 	if request.CheckID(name) == nil {
 		return nil
 	}
-	return invalid(code, field, "name must contain only letters, digits, dots, hyphens and underscores and start with a letter or digit")
-}
-
-func invalid(code errcode.Code, field, format string, args ...any) *errcode.Error {
-	e := errcode.Errorf(code, format, args...)
-	e.Op = "validate"
-	e.Field = field
-	return e
+	return errcode.Invalid(code, field, "name must contain only letters, digits, dots, hyphens and underscores and start with a letter or digit")
 }
 
 // NewSecret encodes a random key of 24 to 64 bytes as a webhook secret.

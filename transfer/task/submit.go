@@ -1,6 +1,7 @@
 package task
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base32"
 	"maps"
@@ -106,7 +107,7 @@ func (e *expander) expandPlace(template place.Place, field string) place.Place {
 	}
 	if strings.ContainsAny(authority, "{}") && e.err == nil {
 		// Variables can hold untrusted file names, which must not control which server is contacted.
-		e.err = invalid(errcode.Template, field, "URL host must not contain variables")
+		e.err = errcode.Invalid(errcode.Template, field, "URL host must not contain variables")
 	}
 	encoded := make(map[string]string, len(e.values))
 	for name, value := range e.values {
@@ -117,32 +118,20 @@ func (e *expander) expandPlace(template place.Place, field string) place.Place {
 
 func (e *expander) expand(text, field string, values map[string]string) string {
 	out, err := request.ExpandTemplate(text, field, values)
-	if err != nil && e.err == nil {
-		e.err = err
-	}
+	e.err = cmp.Or(e.err, err)
 	return out
 }
 
 // percentEncode encodes all but unreserved characters (RFC 3986, section 2.3).
 func percentEncode(s string) string {
-	const hex = "0123456789ABCDEF"
-	var out strings.Builder
-	for i := range len(s) {
-		switch c := s[i]; {
-		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9', strings.IndexByte("-._~", c) >= 0:
-			out.WriteByte(c)
-		default:
-			out.Write([]byte{'%', hex[c>>4], hex[c&15]})
-		}
-	}
-	return out.String()
+	return strings.ReplaceAll(url.QueryEscape(s), "+", "%20")
 }
 
 // checkTemplate returns an error if a template cannot produce a valid transfer. It tries the template with a sample
 // file, object and web URL, and accepts it if any of them works.
 func checkTemplate(template *request.Spec) *errcode.Error {
 	if template == nil {
-		return invalid(errcode.Template, "submit.transfer", "template is required")
+		return errcode.Invalid(errcode.Template, "submit.transfer", "template is required")
 	}
 	var first *errcode.Error
 	for _, destination := range []string{"file:///folder/name", "s3://bucket/name", "https://host/name"} {
@@ -150,9 +139,7 @@ func checkTemplate(template *request.Spec) *errcode.Error {
 		if err == nil {
 			return nil
 		}
-		if first == nil {
-			first = err
-		}
+		first = cmp.Or(first, err)
 	}
 	return first
 }

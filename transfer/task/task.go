@@ -62,6 +62,24 @@ func (s *Spec) Receiver() *request.Receiver {
 	return &request.Receiver{Webhook: request.Webhook{URL: s.URL, Secret: s.Secret}, Hook: s.Hook}
 }
 
+// Notifying returns the spec for a task that sends notice as n describes, or false if n has no message for the outcome.
+// The task's expiry is measured from at.
+func Notifying(n request.Notification, notice request.Notice, success bool, at time.Time) (Spec, bool) {
+	template := n.Failure
+	if success {
+		template = n.Success
+	}
+	text, err := notice.Render(template)
+	if err != nil || text == "" { // rendering fails only if the template was never validated
+		return Spec{}, false
+	}
+	spec := Spec{Kind: Notification, Text: text, Channel: n.Channel, Tag: n.Tag}
+	if n.TTL > 0 {
+		spec.Expires = at.Add(n.TTL)
+	}
+	return spec, true
+}
+
 // Phase is the phase of a task.
 type Phase string
 
