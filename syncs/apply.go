@@ -166,19 +166,10 @@ func (m *machine) checkExpiry() {
 // reached reports whether the deadline has passed. A zero deadline never passes.
 func (m *machine) reached(at time.Time) bool { return !at.IsZero() && !at.After(m.Now) }
 
-// earliest returns the earlier of two times. The zero time means never.
-func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
-		return b
-	}
-	return a
-}
-
 func (m *machine) setAlarm() {
-	at := earliest(m.scheduled(), m.silenceDue())
-	at = earliest(at, m.nextAttempt)
+	at := clock.Earliest(m.scheduled(), m.silenceDue(), m.nextAttempt)
 	if m.activity != nil {
-		at = earliest(at, m.activity.due)
+		at = clock.Earliest(at, m.activity.due)
 	}
 	if !at.Equal(m.alarm) {
 		m.alarm = at

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 )
 
@@ -188,7 +189,7 @@ func (m *machine) onBatchesPolled(reports []BatchReport) {
 			p.status = r.Status
 		}
 		missing := r.Err == nil && r.Status == nil
-		broken := r.Err != nil && r.Err.Code == errcode.Quarantined
+		broken := r.Err.HasCode(errcode.Quarantined)
 		lost := missing || broken
 		switch {
 		case r.Status != nil && r.Status.Result != nil:
@@ -318,9 +319,8 @@ func (m *machine) load() (byNode map[string]int, open int) {
 	byNode = map[string]int{}
 	for _, p := range m.activity.dispatcher.batches {
 		byNode[m.OwnerOf(p.batch)]++
-		open++
 	}
-	return byNode, open
+	return byNode, len(m.activity.dispatcher.batches)
 }
 
 // assign prepares to dispatch the next page in the queue and returns it. It reuses the batch that the sync's record
@@ -482,7 +482,7 @@ func (m *machine) endRound() {
 	case d.named, d.again, len(d.window) == 0 && remaining:
 		a.due = m.Now
 	case len(d.window) == 0 && a.planning.reason != "": // there is no batch to poll while the listing waits for a retry
-		a.due = earliest(a.planning.retryAt, m.Now.Add(maxPlanDelay))
+		a.due = clock.Earliest(a.planning.retryAt, m.Now.Add(maxPlanDelay))
 	default:
 		a.due = m.Now.Add(pollInterval)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -585,7 +586,7 @@ func (m *machine) awaitStable() {
 	run := m.run()
 	// If the stored time came from a node whose clock was ahead, it would lengthen the wait by the clock skew. See
 	// TestSlowerClockDoesNotLengthenTheWaitForStableFiles.
-	run.StableAt = earliest(run.StableAt, m.Now.UTC().Add(m.activity.spec.Stability().Period))
+	run.StableAt = clock.Earliest(run.StableAt, m.Now.UTC().Add(m.activity.spec.Stability().Period))
 	run.Reason = fmt.Sprintf("waiting until %s for %s to stop changing",
 		run.StableAt.Format(time.RFC3339), plan.CountedFiles(run.Counts.Changing()))
 	m.activity.due = run.StableAt

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -25,7 +26,7 @@ type Outage struct {
 	// InFlight is the value of [Run.InFlight] when progress was last made. It is needed because every attempt at a
 	// large file reports the same bytes again.
 	InFlight int64 `record:"outage_in_flight"`
-	// Wasted is the number of bytes that failed runs transferred, and Wasteful is the verdict of [errcode.IsWasteful] on
+	// Wasted is the number of bytes that failed runs transferred, and Wasteful is the result of [errcode.IsWasteful] on
 	// the last of them. SlowedUntil is the time of the next attempt after [errcode.SlowDown], and otherwise zero.
 	Wasted      int64     `record:"outage_wasted"`
 	Wasteful    bool      `record:"outage_wasteful"`
@@ -55,7 +56,7 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 	if err == nil {
 		return false
 	}
-	since := earliest(m.Outage.Since, m.Now.UTC())
+	since := clock.Earliest(m.Outage.Since, m.Now.UTC())
 	streak := errcode.Streak{Failures: request.DefaultRetries, Since: since, Err: err, Wasteful: m.countWaste()}
 	step, delay := m.retryPolicy().Next(streak, m.Now, m.Random)
 	if step == errcode.GiveUp {

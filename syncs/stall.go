@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 )
 
 // A sync is stalled if it is unfinished and has made no progress since a failure or an interruption; see
@@ -38,7 +39,7 @@ func (m *machine) noteHeadway(run *Run) {
 	case m.Work.Ending != "": // whoever canceled a stalled run is waiting for it to stop
 	case position > h.furthest:
 		h.furthest = position
-		h.first = earliest(h.first, m.Now)
+		h.first = clock.Earliest(h.first, m.Now)
 		h.last = m.Now
 		m.Stalled = m.Stalled && h.last.Sub(h.first) < steadyTime
 	case m.activity.isFailing() && m.Now.Sub(h.last) >= steadyTime:

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 )
 
@@ -63,12 +64,12 @@ func (s *State) SubmissionAfterStop() plan.Submission {
 // unfinishedSince returns when the unfinished runs began. It is the submission time of a sync that no user has asked to
 // run, such as a scheduled one.
 func (s *State) unfinishedSince() time.Time {
-	at := earliest(s.Updated, s.Outage.Since)
+	at := clock.Earliest(s.Updated, s.Outage.Since)
 	for _, run := range s.History() {
 		if run.Status.Ended() && run.RepeatedBy == 0 && run.Number != s.Last().Earlier.Number {
 			break
 		}
-		at = earliest(at, run.Started)
+		at = clock.Earliest(at, run.Started)
 	}
 	return at
 }

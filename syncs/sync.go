@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/syncs/plan"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -159,7 +160,7 @@ func (s *State) BeingRemoved() bool { return s.Last() != nil && s.Last().Reason 
 // work to do without receiving a request.
 func (s *Sync) Idle() (idle bool, until time.Time) {
 	idle = s.activity == nil && !s.reportingSilence && s.nextAttempt.IsZero()
-	return idle, cmp.Or(s.Expires(), earliest(s.scheduled(), s.silenceDue()))
+	return idle, cmp.Or(s.Expires(), clock.Earliest(s.scheduled(), s.silenceDue()))
 }
 
 // waits reports whether the active run, or else the next run, is waiting for a user.

@@ -63,3 +63,21 @@ const maxAge = 10 * 365 * 24 * time.Hour
 func WasUnset(recorded, now time.Time) bool {
 	return !recorded.IsZero() && now.Round(0).Sub(recorded) > maxAge
 }
+
+// Earliest returns the earliest of the times. The zero time means never.
+func Earliest(times ...time.Time) (first time.Time) {
+	for _, t := range times {
+		if !t.IsZero() && (first.IsZero() || t.Before(first)) {
+			first = t
+		}
+	}
+	return first
+}
+
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return b
+	}
+	return a
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/transfer"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 )
 
@@ -269,7 +270,7 @@ func (m *machine) cancelTime() time.Time {
 	if m.Spec.Deadline.IsZero() || !m.undecided() || m.ended() == len(m.Members) {
 		return time.Time{}
 	}
-	return latest(m.Spec.Deadline, m.memory.cancelAt)
+	return clock.Later(m.Spec.Deadline, m.memory.cancelAt)
 }
 
 // wakeUp requests the next Tick if its time has changed.
@@ -278,26 +279,9 @@ func (m *machine) wakeUp() {
 	if every := m.interval(); every > 0 {
 		asked = m.memory.lastCheck.Add(every)
 	}
-	wake := earliest(asked, m.autoEnable(), m.cancelTime())
+	wake := clock.Earliest(asked, m.autoEnable(), m.cancelTime())
 	if !wake.Equal(m.memory.wakeAt) {
 		m.memory.wakeAt = wake
 		m.do(WakeAt{Time: wake})
 	}
-}
-
-// earliest returns the earliest nonzero time.
-func earliest(times ...time.Time) (first time.Time) {
-	for _, t := range times {
-		if !t.IsZero() && (first.IsZero() || t.Before(first)) {
-			first = t
-		}
-	}
-	return first
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return b
-	}
-	return a
 }

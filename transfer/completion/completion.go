@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/transfer"
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
@@ -139,7 +140,7 @@ type decision struct{ err *errcode.Error }
 // This includes failed groups, which can be retried or have their task redelivered. Because open groups never expire,
 // one that appears to be abandoned eventually stops holding its members.
 func (s *State) HoldsMember(finished, now time.Time) bool {
-	abandoned := s.Phase == PhaseOpen && now.Sub(latest(s.Created, finished)) > maxAutoEnable
+	abandoned := s.Phase == PhaseOpen && now.Sub(clock.Later(s.Created, finished)) > maxAutoEnable
 	return s.Phase != PhaseDone && !s.WasCanceled() && !abandoned
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/transfer/clock"
 	"godwit/transfer/request"
 )
 
@@ -149,8 +150,8 @@ func (m *Members) Order(s State, limit int) []string {
 // called again at that time.
 func (m *Members) NextDelay(now time.Time) (next time.Time) {
 	for _, e := range m.delayed {
-		if e.NotBefore.After(now) && (next.IsZero() || e.NotBefore.Before(next)) {
-			next = e.NotBefore
+		if e.NotBefore.After(now) {
+			next = clock.Earliest(next, e.NotBefore)
 		}
 	}
 	return next

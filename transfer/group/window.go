@@ -3,6 +3,7 @@ package group
 import (
 	"time"
 
+	"godwit/transfer/clock"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
 )
@@ -40,9 +41,5 @@ func (s Spec) isOpen(now time.Time) bool { return s.timetable().At(now).Down > 0
 // NextPlan returns the time at which Plan must next be called if no other event occurs, or the zero time if there is
 // none.
 func NextPlan(s State, m *Members, now time.Time) time.Time {
-	next := m.NextDelay(now)
-	if change := s.Spec.timetable().Next(now); !change.IsZero() && (next.IsZero() || change.Before(next)) {
-		return change
-	}
-	return next
+	return clock.Earliest(m.NextDelay(now), s.Spec.timetable().Next(now))
 }

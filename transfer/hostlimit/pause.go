@@ -3,6 +3,8 @@ package hostlimit
 import (
 	"slices"
 	"time"
+
+	"godwit/transfer/clock"
 )
 
 // While a host rejects all requests, the interval between probes doubles from firstProbeInterval up to
@@ -43,10 +45,10 @@ type Pause struct {
 }
 
 // Named returns the latest Retry-After time sent by the host.
-func (p *Pause) Named() time.Time { return later(p.Asked, p.told) }
+func (p *Pause) Named() time.Time { return clock.Later(p.Asked, p.told) }
 
 // Until returns the time before which no request may begin.
-func (p *Pause) Until() time.Time { return later(p.Named(), p.nextProbe) }
+func (p *Pause) Until() time.Time { return clock.Later(p.Named(), p.nextProbe) }
 
 // IsBan reports whether a ban is in effect, so that only probes are sent.
 func (p *Pause) IsBan() bool { return !p.banned.IsZero() }
@@ -74,7 +76,7 @@ func (p *Pause) Freed(now time.Time) {
 func (p *Pause) Observe(e Event) {
 	switch e.Outcome {
 	case Warned:
-		p.told = later(p.told, e.Now.Add(e.RetryAfter))
+		p.told = clock.Later(p.told, e.Now.Add(e.RetryAfter))
 		return
 	case TooManyRequests, Unavailable:
 		p.onRefused(e)
@@ -84,7 +86,7 @@ func (p *Pause) Observe(e Event) {
 		}
 	}
 	if e.RetryAfter > 0 {
-		p.Asked = later(p.Asked, e.Now.Add(e.RetryAfter))
+		p.Asked = clock.Later(p.Asked, e.Now.Add(e.RetryAfter))
 	}
 }
 
@@ -104,11 +106,4 @@ func (p *Pause) onRefused(e Event) {
 		p.interval = firstProbeInterval
 		p.nextProbe = e.Now.Add(p.interval)
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
