@@ -47,7 +47,7 @@ func (s *State) checkRetry() *errcode.Error {
 		return NotFound(s.Spec.Name)
 	case s.Paused:
 		return errcode.Errorf(errcode.State, "the sync is paused; resume it first: godwit sync resume %s", name)
-	case s.Queued || s.Active() != nil:
+	case s.hasUnfinishedRun():
 		return errcode.Errorf(errcode.State, "a run is still in progress; to watch it: godwit sync watch %s", name)
 	case last == nil:
 		return s.needsWholeRun("the sync has not run yet")

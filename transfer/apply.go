@@ -424,9 +424,7 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 	m.persist()
 	// Remove all obsolete uploads, not just the latest, because requeuing the transfer may have canceled earlier
 	// removals.
-	for _, up := range m.Garbage {
-		m.do(Remove{Upload: up})
-	}
+	m.removeAll(m.Garbage)
 	m.findLostUpload()
 	m.announce()
 }

@@ -135,9 +135,7 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 		// publishing is known to have failed.
 		if !m.CancelWanted {
 			m.CancelWanted = true
-			m.CanceledBy = ev.By
-			m.CanceledByUser = ev.ByUser
-			m.CancelReason = ev.Reason
+			m.recordCancel(ev)
 			m.persist()
 			m.tryAtOnce()
 		}
@@ -161,11 +159,16 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 		m.end(PhaseFailed, errSourceLeft(m.Err))
 		return nil
 	}
+	m.recordCancel(ev)
+	m.end(PhaseCanceled, nil)
+	return nil
+}
+
+// recordCancel records who canceled the transfer and why. The zero Cancel clears the record.
+func (m *machine) recordCancel(ev Cancel) {
 	m.CanceledBy = ev.By
 	m.CanceledByUser = ev.ByUser
 	m.CancelReason = ev.Reason
-	m.end(PhaseCanceled, nil)
-	return nil
 }
 
 func (m *machine) onRetry(ev Retry) *errcode.Error {

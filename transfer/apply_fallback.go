@@ -41,16 +41,14 @@ type Fallback struct {
 
 // String explains the fallback to a user.
 func (f Fallback) String() string {
-	if f.Kind == FallbackDownload {
+	switch {
+	case f.Kind == FallbackDownload:
 		return "server-side copy unavailable, copying through the node: " + f.Reason
-	}
-	if f.Kind == FallbackDropped {
+	case f.Kind == FallbackDropped:
 		return fmt.Sprintf("dropped source %d due to wrong content: %s", f.Source+1, f.Reason)
-	}
-	if f.Kind == FallbackWhole {
+	case f.Kind == FallbackWhole:
 		return "range requests failed, falling back to a single request: " + f.Reason
-	}
-	if f.Connections > 0 {
+	case f.Connections > 0:
 		return fmt.Sprintf("server rejected additional connections, using at most %d: %s", f.Connections, f.Reason)
 	}
 	return "server rejected additional connections, continuing with the open ones: " + f.Reason
@@ -131,9 +129,7 @@ func (m *machine) asksWhole() bool {
 
 // askedWhole reports whether the last request had no Range header.
 func (m *machine) askedWhole() bool {
-	last := len(m.History) - 1
-	wasWhole := last >= 0 && m.History[last].Whole
-	return wasWhole || !m.Spec.OnlyReads()
+	return m.openedWhole() || !m.Spec.OnlyReads()
 }
 
 // LoginRefused returns the time of the last request whose credentials were rejected by the server or a proxy. It

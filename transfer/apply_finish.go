@@ -121,9 +121,7 @@ func (m *machine) onPublished(ev Published) {
 	m.Failures = 0
 	m.endOutage()
 	m.CancelWanted = false
-	m.CanceledBy = ""
-	m.CanceledByUser = ""
-	m.CancelReason = ""
+	m.recordCancel(Cancel{})
 	m.delivered(ev.Verified)
 }
 

@@ -126,13 +126,11 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 	if m.Phase != PhaseCompleting || !m.Delivered {
 		return
 	}
-	retriedByUser := m.Err != nil && m.Err.Code == errcode.NotRemoved
+	retriedByUser := m.Err.HasCode(errcode.NotRemoved)
 	switch {
 	case ev.Err == nil:
 		m.Gen.Warning = cmp.Or(m.Gen.Warning, ev.Warning)
-		m.CanceledBy = ""
-		m.CanceledByUser = ""
-		m.CancelReason = ""
+		m.recordCancel(Cancel{})
 		m.end(PhaseCompleted, nil)
 	case ev.Outdated && retriedByUser && !m.CancelWanted:
 		m.forgetDelivery()

@@ -53,9 +53,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	default:
 		m.persist()
 	}
-	for _, up := range m.Garbage {
-		m.do(Remove{Upload: up})
-	}
+	m.removeAll(m.Garbage)
 	m.findLostUpload()
 	if m.endUnannounced() {
 		m.announce()
@@ -456,20 +454,18 @@ func (m *machine) onBegun(ev Begun) {
 	}
 	m.MaybeBegun = false
 	m.Begins++
+	m.Gen.Upload = ev.Upload
 	switch {
 	case m.Phase.Terminal():
-		m.Gen.Upload = ev.Upload
 		m.removeUpload()
 		m.effects = append([]Effect{Persist{}}, m.effects...)
 		return
 	case !m.running():
 		// The transfer stopped while the upload was being created. Record the upload so that it is used when the
 		// transfer runs again.
-		m.Gen.Upload = ev.Upload
 		m.persist()
 		return
 	}
-	m.Gen.Upload = ev.Upload
 	mayBeLarge := m.Gen.Plan.Size < 0 || m.Gen.Plan.Size > maxRefetch
 	if !m.Traits.Derivable || mayBeLarge {
 		m.persist()

@@ -21,11 +21,10 @@ func (s *State) IsStopped() bool {
 
 // interruptible returns an error if a running transfer cannot be paused.
 func (m *machine) interruptible() *errcode.Error {
-	isGet := m.Spec.Method == "" || m.Spec.Method == "GET"
 	switch {
 	case m.uploads() && m.running() && m.maybeExecuted():
 		return m.conflict("pause", "request is not idempotent")
-	case !m.uploads() && !isGet:
+	case !m.uploads() && !m.Spec.OnlyReads():
 		return m.conflict("pause", "only GET requests can be resumed")
 	}
 	return nil

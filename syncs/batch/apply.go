@@ -269,7 +269,7 @@ func (m *machine) onSyncAnswered(ev SyncAnswered) {
 		return
 	}
 	m.contact = contact{last: m.Now, needed: ev.Err == nil}
-	if ev.Err != nil && ev.Err.Code == errcode.SyncNotFound {
+	if ev.Err.HasCode(errcode.SyncNotFound) {
 		m.deleting = true
 	}
 }

@@ -3,10 +3,8 @@ package filetree
 import (
 	"context"
 	"path"
-	"strings"
 
 	"godwit/storage/backend"
-	"godwit/transfer/place"
 )
 
 // IsFolder reports whether a path is known to be a folder, and not a file.
@@ -64,8 +62,6 @@ func (t *Tree) IsObject(ctx context.Context) bool {
 	if !t.Scheme.HasBuckets() || t.Root.Path() == "" {
 		return false
 	}
-	at := t.Root
-	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
-	_, err := t.Backend.Stat(ctx, at)
+	_, err := t.Backend.Stat(ctx, WithoutSlash(t.Root))
 	return err == nil
 }

@@ -13,28 +13,19 @@ func (m *machine) decide() {
 		return
 	}
 	total := len(m.Members)
-	all := m.ended() == len(m.Members)
-	switch m.Spec.Policy {
-	case Quorum:
-		switch {
-		case m.Completed >= m.Spec.Quorum:
-			m.conclude(nil)
-		case all: // wait even if the quorum is unreachable, so that no completed member is reported as unsuccessful
-			m.conclude(errcode.Errorf(errcode.Unsatisfied,
-				"%d of %d members completed, but %d are required", m.Completed, total, m.Spec.Quorum))
-		}
-	case AllSucceeded:
-		switch {
-		case all && m.Completed == total:
-			m.conclude(nil)
-		case all:
-			m.conclude(errcode.Errorf(errcode.Unsatisfied,
-				"%d of %d members completed, but all are required", m.Completed, total))
-		}
+	switch {
+	case m.Spec.Policy == Quorum && m.Completed >= m.Spec.Quorum:
+		m.conclude(nil)
+	case m.ended() != total:
+		// Wait even if the quorum is unreachable, so that no completed member is reported as unsuccessful.
+	case m.Spec.Policy == Quorum:
+		m.conclude(errcode.Errorf(errcode.Unsatisfied,
+			"%d of %d members completed, but %d are required", m.Completed, total, m.Spec.Quorum))
+	case m.Spec.Policy == AllSucceeded && m.Completed != total:
+		m.conclude(errcode.Errorf(errcode.Unsatisfied,
+			"%d of %d members completed, but all are required", m.Completed, total))
 	default:
-		if all {
-			m.conclude(nil)
-		}
+		m.conclude(nil)
 	}
 }
 

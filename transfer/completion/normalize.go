@@ -22,23 +22,16 @@ const (
 // policy.invalid, duration.invalid, members.invalid, label.invalid or an error of
 // request.NormalizeNotifications.
 func Normalize(s Spec, now time.Time) (Spec, *errcode.Error) {
-	if err := checkID(s.ID); err != nil {
-		return Spec{}, err
-	}
 	s.Policy = cmp.Or(s.Policy, AllFinished)
-	if err := checkPolicy(s); err != nil {
-		return Spec{}, err
-	}
-	if err := checkTimes(s, now); err != nil {
-		return Spec{}, err
-	}
-	if err := checkTask(s); err != nil {
-		return Spec{}, err
-	}
-	if err := checkWebhookOnFailure(s); err != nil {
-		return Spec{}, err
-	}
-	if err := request.CheckLabels(s.Labels); err != nil {
+	err := cmp.Or(
+		checkID(s.ID),
+		checkPolicy(s),
+		checkTimes(s, now),
+		checkTask(s),
+		checkWebhookOnFailure(s),
+		request.CheckLabels(s.Labels),
+	)
+	if err != nil {
 		return Spec{}, err
 	}
 	notifications, err := request.NormalizeNotifications(s.Notifications)

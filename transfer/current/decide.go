@@ -26,8 +26,6 @@ type Request struct {
 	// Named is set if the user chose the ID, so that no second transfer can be created.
 	Named        bool
 	Upload, Move bool
-	// FromStore is set if the source is a local file or an object.
-	FromStore bool
 	// Spooled is set if the content comes from the client. Only a transfer can deliver or delete it.
 	Spooled bool
 	// HasEffects is set for a download that must not be sent just to compare the response, such as a POST.

@@ -58,7 +58,7 @@ func TestDecide(t *testing.T) {
 		named     = Request{Start: true, Named: true}
 		post      = Request{Start: true, HasEffects: true}
 		checked   = Request{Start: true, HasChecksum: true}
-		put       = Request{Start: true, Upload: true, FromStore: true}
+		put       = Request{Start: true, Upload: true}
 		move      = Request{Start: true, Move: true, IfExists: Fail}
 
 		completed = &Earlier{Phase: Completed, SameRequest: true}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -41,10 +40,7 @@ func FileName(rawURL string) string {
 		target = target[:i]
 	}
 	segment := target[strings.LastIndexByte(target, '/')+1:]
-	if decoded, err := url.PathUnescape(segment); err == nil {
-		segment = decoded
-	}
-	return SafeName(segment)
+	return SafeName(unescapeIfValid(segment))
 }
 
 // maxHashedStem limits the stem of a hashed name, in bytes, so that the hash and an extension still fit.

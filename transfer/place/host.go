@@ -62,9 +62,6 @@ func splitPort(authority string) (host, port string, ok bool) {
 }
 
 func portNumber(s string) (int, bool) {
-	if strings.Trim(s, "0123456789") != "" {
-		return 0, false
-	}
 	n, err := strconv.ParseUint(s, 10, 16)
 	return int(n), err == nil && n > 0
 }

@@ -23,12 +23,12 @@ func CutLogin(raw string) (bare, login string) {
 		return raw, ""
 	}
 	name, password, _ := strings.Cut(login, ":")
-	return scheme + "://" + host + rest[end:], decodeLogin(name) + ":" + decodeLogin(password)
+	return scheme + "://" + host + rest[end:], unescapeIfValid(name) + ":" + unescapeIfValid(password)
 }
 
-// decodeLogin decodes percent-encoding. Invalid escapes are kept, because users type passwords without
-// encoding.
-func decodeLogin(s string) string {
+// unescapeIfValid decodes percent-encoding. Text with an invalid escape is returned as it is, because users type
+// passwords and names without encoding.
+func unescapeIfValid(s string) string {
 	if plain, err := url.PathUnescape(s); err == nil {
 		return plain
 	}

@@ -1,7 +1,6 @@
 package place
 
 import (
-	"net/url"
 	"slices"
 	"strings"
 
@@ -48,9 +47,7 @@ var (
 // LooksSecret reports whether a segment of a path may be a token or a random id. A segment counts
 // as harmless only if it is very short or consists of words and small numbers.
 func LooksSecret(segment string) bool {
-	if plain, err := url.PathUnescape(segment); err == nil {
-		segment = plain
-	}
+	segment = unescapeIfValid(segment)
 	if len(segment) <= maxShortSegment {
 		return false
 	}

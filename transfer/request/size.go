@@ -8,18 +8,15 @@ import (
 
 // CheckSize returns an error if size differs from the declared size in bytes. op is the operation named in the error.
 func (s *Spec) CheckSize(op string, size int64) *errcode.Error {
-	e := &errcode.Error{Op: op, Subject: s.ID, Field: "size"}
-	switch {
-	case s.Size >= 0 && size > s.Size:
-		e.Code = errcode.SizeExceeded
-		e.Message = fmt.Sprintf("size mismatch: got %d bytes, expected %d", size, s.Size)
-		return e
-	case s.Size >= 0 && size < s.Size:
-		e.Code = errcode.SizeShort
-		e.Message = fmt.Sprintf("size mismatch: got %d bytes, expected %d", size, s.Size)
-		return e
+	if s.Size < 0 || size == s.Size {
+		return nil
 	}
-	return nil
+	e := &errcode.Error{Code: errcode.SizeShort, Op: op, Subject: s.ID, Field: "size"}
+	if size > s.Size {
+		e.Code = errcode.SizeExceeded
+	}
+	e.Message = fmt.Sprintf("size mismatch: got %d bytes, expected %d", size, s.Size)
+	return e
 }
 
 // CheckMaxSize returns an error if size exceeds the download's maximum size.

@@ -170,7 +170,6 @@ func (e *Ensurer) describe(spec *request.Spec, ifExists current.IfExists) curren
 		Named:       !spec.HasDerivedID(),
 		Upload:      spec.Direction == request.Upload,
 		Move:        spec.RemoveSource,
-		FromStore:   fromStore,
 		Spooled:     spec.Outgoing.Spooled || spec.Stream,
 		HasEffects:  spec.Direction == request.Download && !spec.OnlyReads(),
 		HasChecksum: spec.HasChecksum() && !changesMore,
