@@ -59,7 +59,7 @@ func (r *reconnect) fail(failure *Error) (round bool) {
 	return r.tries%len(r.c.servers) == 0
 }
 
-// failOver handles the failure of a stream. It returns nil if the next server should be tried, and otherwise the final error.
+// failOver handles a failed attempt. It returns nil if the next server should be tried, and otherwise the final error.
 func (r *reconnect) failOver(ctx context.Context, failure *Error) *Error {
 	if !canRetry(failure, false) {
 		return failure

@@ -53,10 +53,7 @@ func (c *Client) call(ctx context.Context, op operation, req proto.Message) (pro
 		if !canRetry(failure, op.nonIdempotent) {
 			return nil, failure
 		}
-		if round := r.fail(failure); !round {
-			continue
-		}
-		if final := r.nextRound(ctx, failure); final != nil {
+		if final := r.failOver(ctx, failure); final != nil {
 			return nil, final
 		}
 	}

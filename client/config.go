@@ -84,7 +84,7 @@ func (c Config) withDefaults() Config {
 			return call()
 		}
 	}
-	c.HTTPClient = traced{next: headerLimit{next: abortingStreams{next: c.HTTPClient}}}
+	c.HTTPClient = headerLimit{next: abortingStreams{next: c.HTTPClient}}
 	token := c.Token
 	if c.TokenFunc == nil {
 		c.TokenFunc = func(context.Context) (string, error) { return token, nil }
@@ -183,17 +183,7 @@ func WithTraceparent(ctx context.Context, traceparent string) context.Context {
 	return withCallOptions(ctx, options)
 }
 
-// traced adds the context's traceparent header to each request.
-type traced struct{ next connecthttp.HTTPClient }
-
-func (t traced) Do(r *http.Request) (*http.Response, error) {
-	if traceparent := callOptionsOf(r.Context()).traceparent; traceparent != "" {
-		r.Header.Set("Traceparent", traceparent)
-	}
-	return t.next.Do(r)
-}
-
-// identified adds the token and the namespace to each request.
+// identified adds the token, the namespace and the traceparent to each request.
 type identified struct {
 	next      connecthttp.HTTPClient
 	token     func(context.Context) (string, error)
@@ -213,6 +203,9 @@ func (i identified) Do(r *http.Request) (*http.Response, error) {
 	}
 	if i.namespace != "" {
 		r.Header.Set("Godwit-Namespace", i.namespace)
+	}
+	if traceparent := callOptionsOf(r.Context()).traceparent; traceparent != "" {
+		r.Header.Set("Traceparent", traceparent)
 	}
 	return i.next.Do(r)
 }

@@ -228,3 +228,8 @@ func notSent(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && op.Op == "dial"
 }
+
+// streamClosed returns the error for a stream that the server ended early, as it does when it shuts down.
+func streamClosed(op string) *Error {
+	return &Error{Op: op, Code: CodeUnreachable, Message: "server closed the stream", Retryable: true}
+}

@@ -40,13 +40,10 @@ func (c *Client) Spool(ctx context.Context, r io.Reader) (url string, size int64
 		}
 		failure := toError(ctx, err)
 		src.ended = beginning
-		if src.pastFirst || src.err != nil || !canRetry(failure, false) {
+		if src.pastFirst || src.err != nil {
 			return "", 0, failure
 		}
-		if round := retry.fail(failure); !round {
-			continue
-		}
-		if final := retry.nextRound(ctx, failure); final != nil {
+		if final := retry.failOver(ctx, failure); final != nil {
 			return "", 0, final
 		}
 	}

@@ -134,12 +134,7 @@ func (c *Client) WatchSync(ctx context.Context, name string, run int32) iter.Seq
 			if done {
 				return
 			}
-			failure := &Error{
-				Op:        "watch sync",
-				Code:      CodeUnreachable,
-				Message:   "server closed the stream",
-				Retryable: true,
-			}
+			failure := streamClosed("watch sync")
 			if err != nil {
 				failure = translate(ctx, "watch sync", name, err)
 			}

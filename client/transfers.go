@@ -124,9 +124,7 @@ func (c *Client) Get(ctx context.Context, id string) (*pb.Transfer, error) {
 // pages as needed. An error ends the sequence.
 func (c *Client) List(ctx context.Context, filter *pb.ListTransfersRequest) iter.Seq2[*pb.Transfer, error] {
 	req := &pb.ListTransfersRequest{}
-	if filter != nil {
-		req = proto.CloneOf(filter)
-	}
+	proto.Merge(req, filter)
 	return pages(req.GetPageToken(), func(token string) ([]*pb.Transfer, string, error) {
 		req := proto.CloneOf(req)
 		req.PageToken = token
@@ -217,8 +215,5 @@ func (c *Client) Inspect(ctx context.Context, req *pb.InspectSourceRequest) (*pb
 // lists the reasons, most important first. For a running transfer, it reports the speed and the bottleneck.
 func (c *Client) Explain(ctx context.Context, id string) (*pb.Transfer, []string, error) {
 	res, err := call[*pb.ExplainTransferResponse](ctx, c, operation{name: "explain transfer", id: id}, &pb.ExplainTransferRequest{Id: id})
-	if err != nil {
-		return nil, nil, err
-	}
-	return res.GetTransfer(), res.GetReasons(), nil
+	return res.GetTransfer(), res.GetReasons(), err
 }

@@ -107,12 +107,7 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 	if !w.all && len(w.pending) == 0 {
 		return nil, true
 	}
-	return &Error{
-		Op:        "watch transfers",
-		Code:      CodeUnreachable,
-		Message:   "server closed the stream",
-		Retryable: true,
-	}, true
+	return streamClosed("watch transfers"), true
 }
 
 // update records a state received from the server, and reports whether it should be yielded, that is, whether it is not
@@ -158,11 +153,5 @@ func (w *watch) repeatsPause(t *pb.Transfer) bool {
 
 // remaining returns the pending ids in their original order.
 func (w *watch) remaining(ids []string) []string {
-	var left []string
-	for _, id := range ids {
-		if w.pending[id] {
-			left = append(left, id)
-		}
-	}
-	return left
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !w.pending[id] })
 }
