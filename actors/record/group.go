@@ -15,9 +15,5 @@ func DecodeGroup(b *recordpb.Group) group.State { return groupFields.Value(b) }
 
 // SameGroup reports whether two transfer group specs are equal.
 func SameGroup(a, b *group.Spec) bool {
-	x := &recordpb.Group{}
-	y := &recordpb.Group{}
-	EncodeGroup(x, &group.State{Spec: *a})
-	EncodeGroup(y, &group.State{Spec: *b})
-	return proto.Equal(x, y)
+	return proto.Equal(groupFields.Message(&group.State{Spec: *a}), groupFields.Message(&group.State{Spec: *b}))
 }

@@ -15,15 +15,12 @@ import (
 // LinkPrefix is the key prefix for network link records.
 const LinkPrefix = "links/"
 
-// linkConflicts is the maximum number of attempts to update a network link's record when writes keep conflicting.
-const linkConflicts = 20
-
 // ChangeLink applies change to a network link's shared state, and returns the new state. change may be called several
 // times, and returns false if there is nothing to write.
 func (w *Store) ChangeLink(ctx context.Context, name string, change func(link.Shared) (link.Shared, bool)) (link.Shared, error) {
 	key := LinkPrefix + name
 	var err error
-	for range linkConflicts {
+	for range maxConflicts {
 		var rec storage.Record
 		if rec, err = w.Records.Get(ctx, key); err != nil && storage.KindOf(err) != storage.ErrNotFound {
 			return link.Shared{}, backend.StoreError(err)

@@ -42,7 +42,7 @@ func (w *Store) Remotes(ctx context.Context, ns, after string, limit int) ([]str
 // with an empty name. change may be called more than once, and any error from it is returned.
 func (w *Store) ChangeRemote(ctx context.Context, name string, change func(*remote.Remote) error) (remote.Remote, error) {
 	var err error
-	for range linkConflicts {
+	for range maxConflicts {
 		m, version, readErr := w.readRemote(ctx, name)
 		if readErr != nil {
 			return remote.Remote{}, readErr

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage"
@@ -28,16 +26,12 @@ func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found ma
 	if len(rest) == 0 {
 		return
 	}
-	var listings errgroup.Group
-	for part := range slices.Chunk(rest, (len(rest)+parallelLists-1)/parallelLists) {
-		listings.Go(panics.Func(ctx, func() error {
-			for len(part) > 0 {
-				part = page(part)
-			}
-			return nil
-		}))
-	}
-	panics.Raise(listings.Wait()) // only a panic can fail a listing
+	parts := slices.Collect(slices.Chunk(rest, (len(rest)+parallelLists-1)/parallelLists))
+	panics.ForEach(ctx, parallelLists, parts, func(_ int, part []int) {
+		for len(part) > 0 {
+			part = page(part)
+		}
+	})
 }
 
 // listShards lists the keys of the first shard, and of any following shards that fit in the same page. It returns the
@@ -80,21 +74,15 @@ const parallelFolders = 64
 // EachFolder is like EachShard, but sends one request per shard, in the given order. This is faster for a small part of
 // a large store, because it does not list other shards' keys.
 func (w *Store) EachFolder(ctx context.Context, shards []int, visit func(found map[int][]storage.Listed)) {
-	var listings errgroup.Group
-	listings.SetLimit(parallelFolders)
-	for _, n := range shards {
-		listings.Go(panics.Func(ctx, func() error {
-			keys, err := w.listVersions(ctx, ShardFolder(n), "")
-			if err == nil {
-				keys, err = w.listRest(ctx, n, keys)
-			}
-			if err == nil { // otherwise ctx is done
-				visit(map[int][]storage.Listed{n: keys})
-			}
-			return nil
-		}))
-	}
-	panics.Raise(listings.Wait())
+	panics.ForEach(ctx, parallelFolders, shards, func(_, n int) {
+		keys, err := w.listVersions(ctx, ShardFolder(n), "")
+		if err == nil {
+			keys, err = w.listRest(ctx, n, keys)
+		}
+		if err == nil { // otherwise ctx is done
+			visit(map[int][]storage.Listed{n: keys})
+		}
+	})
 }
 
 // listRest appends a shard's remaining keys to its first page.

@@ -109,6 +109,9 @@ func (w *Store) afterRefusal(ctx context.Context, key string, old storage.Versio
 	return next, refusal
 }
 
+// maxConflicts is the maximum number of attempts to change a shared record when writes keep conflicting.
+const maxConflicts = 20
+
 // ListPage is the number of keys per list page.
 const ListPage = 1000
 

@@ -48,7 +48,7 @@ func (w *Store) Teams(ctx context.Context) (*recordpb.Teams, storage.Version, er
 // error from it is returned. Nothing is written if change does not modify the message.
 func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) error) (*recordpb.Teams, error) {
 	var err error
-	for range linkConflicts {
+	for range maxConflicts {
 		before, version, readErr := w.Teams(ctx)
 		if readErr != nil {
 			return nil, readErr

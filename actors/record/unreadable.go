@@ -150,7 +150,7 @@ func (a Address) Unreadable(err error) bool {
 // Discard deletes a record without decoding it.
 func Discard(ctx context.Context, records storage.RecordStore, key string) error {
 	var err error
-	for range linkConflicts {
+	for range maxConflicts {
 		var rec storage.Record
 		rec, err = records.Get(ctx, key)
 		switch {
