@@ -157,10 +157,8 @@ func (s *shard) receiveRequests(ctx actor.Context) bool {
 		s.onWriterAsked(ctx, msg)
 	case *recordWritten:
 		s.onWritten(ctx, msg)
-	case *message.Command:
-		s.onRequest(ctx, msg)
-	case *message.Get:
-		s.onGet(ctx, msg)
+	case *message.Command, *message.Get, *message.PermitRequest:
+		s.onRequest(ctx, msg.(message.ForTransfer))
 	case *endRead:
 		s.onEndRead(ctx, msg)
 	case *message.Answer:
@@ -182,8 +180,6 @@ func (s *shard) receiveScheduling(ctx actor.Context) bool {
 		s.onMemberRejected(ctx, msg)
 	case *transferactor.PermitWanted:
 		s.onPermitWanted(ctx, msg)
-	case *message.PermitRequest:
-		s.onPermit(ctx, msg)
 	case *admission.Granted:
 		s.onGranted(ctx, msg)
 	case *admission.ConnectionsChanged:

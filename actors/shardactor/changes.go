@@ -9,7 +9,6 @@ import (
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
-	"godwit/transfer/errcode"
 )
 
 // This file updates rows whose records another process on the same data folder has written.
@@ -57,12 +56,11 @@ func (s *shard) onChangesRead(ctx actor.Context, msg *changesRead) {
 	for i, l := range msg.records {
 		id := l.entry.ID
 		t, known := s.find(id)
-		deleted := l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound
 		switch {
-		case l.ours, s.leaving, deleted && !known:
+		case l.ours, s.leaving, l.isDeleted() && !known:
 		case known && (t.pid != nil || t.writing), s.cfg.Index.Entry(id) != msg.before[i]:
 			postponed.Keys = append(postponed.Keys, record.TransferKey(id))
-		case deleted:
+		case l.isDeleted():
 			s.cfg.Index.Remove(t.entry)
 			s.forget(ctx, t, nil)
 		case known:

@@ -155,10 +155,14 @@ func (s *shard) onListed(ctx actor.Context, msg *recordsListed) {
 	ctx.Request(s.cfg.Registry, &Loaded{Shard: s.number, Unverified: unverified})
 }
 
+// isDeleted reports whether the record was not found.
+func (l *listed) isDeleted() bool {
+	return l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound
+}
+
 // addRecord adds a transfer from its record, unless it is already known or was deleted.
 func (s *shard) addRecord(ctx actor.Context, l listed) {
-	deleted := l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound
-	if _, ok := s.transfers[l.entry.ID]; ok || deleted {
+	if _, ok := s.transfers[l.entry.ID]; ok || l.isDeleted() {
 		return
 	}
 	t := &transferRow{row: row{fault: l.entry.Fault}}
@@ -269,7 +273,7 @@ func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
 		switch {
 		case !ok || t.otherOwner == nil:
 		case t.pid != nil: // checked again later
-		case l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound:
+		case l.isDeleted():
 			s.cfg.Index.Remove(t.entry)
 			s.forget(ctx, t, nil)
 		case l.entry.Fault != nil:

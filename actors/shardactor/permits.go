@@ -20,17 +20,8 @@ import (
 // changes to the group, which also polls its members. After a takeover, a member that was running keeps its permit for
 // a limited time; see permitGrace.
 
-// onPermit applies a grant or revocation from the group. A running transfer that loses its permit stops immediately and
-// is requeued, keeping its progress.
-func (s *shard) onPermit(ctx actor.Context, msg *message.PermitRequest) {
-	t, ok := s.known(msg.ID)
-	if !ok {
-		s.lookUp(ctx, msg.ID, msg, ctx.Sender())
-		return
-	}
-	s.handlePermitRequest(ctx, t, msg, ctx.Sender())
-}
-
+// handlePermitRequest applies a grant or revocation from the group. A running transfer that loses its permit stops
+// immediately and is requeued, keeping its progress.
 func (s *shard) handlePermitRequest(ctx actor.Context, t *transferRow, msg *message.PermitRequest, sender *actor.PID) {
 	if t.otherOwner != nil {
 		ctx.Send(sender, &message.Result{Err: record.OwnedElsewhere(s.cfg.Alone, msg.ID)})

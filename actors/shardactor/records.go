@@ -149,16 +149,7 @@ func (s *shard) createdMember(ctx actor.Context, t *transferRow, msg *recordWrit
 	s.join(ctx, t)
 }
 
-// onGet responds from the running actor, or from the record without starting an actor.
-func (s *shard) onGet(ctx actor.Context, msg *message.Get) {
-	t, ok := s.known(msg.ID)
-	if !ok {
-		s.lookUp(ctx, msg.ID, msg, ctx.Sender())
-		return
-	}
-	s.show(ctx, t, msg, ctx.Sender())
-}
-
+// show responds from the running actor, or from the record without starting an actor.
 func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender *actor.PID) {
 	id := t.entry.ID
 	if msg.Attached {

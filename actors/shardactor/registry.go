@@ -123,10 +123,8 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.onCreate(ctx, msg)
 	case *message.Command:
 		r.onCommand(ctx, msg)
-	case *message.Get:
-		r.forward(ctx, msg)
-	case *message.RecordsChanged:
-		r.forward(ctx, msg)
+	case *message.Get, *message.RecordsChanged, *message.EntityRequest, *message.PermitRequest:
+		r.forward(ctx, msg.(message.ForTransfer))
 	case *List:
 		r.onList(ctx, msg)
 	case *writerGone:

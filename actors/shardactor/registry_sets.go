@@ -53,10 +53,6 @@ type (
 // receiveSets handles messages about groups and tasks, and requests about this node.
 func (r *registry) receiveSets(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
-	case *message.EntityRequest:
-		r.forward(ctx, msg)
-	case *message.PermitRequest:
-		r.forward(ctx, msg)
 	case *entity.Listed:
 		r.onEntityListed(msg)
 	case *ListEntities:
@@ -99,12 +95,11 @@ func (r *registry) onEntityListed(msg *entity.Listed) {
 }
 
 func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
-	out := &ListedEntities{Shards: index.NewShardSet()}
-	for n, run := range r.shards {
+	out := &ListedEntities{Shards: r.loadedShards()}
+	for _, run := range r.shards {
 		if run.state < shardReady {
 			continue
 		}
-		out.Shards.Add(n)
 		for at, health := range run.entities {
 			if msg.WithoutHealthy && health == entity.Healthy {
 				continue

@@ -2,6 +2,7 @@ package shardactor
 
 import (
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -149,11 +150,8 @@ func (r *registry) endLoading(n int, run *shardRow) {
 		r.permits--
 		return
 	}
-	for i, waiting := range r.loading {
-		if waiting == n {
-			r.loading = append(r.loading[:i], r.loading[i+1:]...)
-			return
-		}
+	if i := slices.Index(r.loading, n); i >= 0 {
+		r.loading = slices.Delete(r.loading, i, i+1)
 	}
 }
 

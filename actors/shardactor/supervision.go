@@ -131,14 +131,10 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 		}
 		s.cfg.ReportEnd(transferactor.OutcomeOf(state, state.Done()))
 	}
-	return &record.View{
-		State:    *state,
-		Node:     s.cfg.Self.Node,
-		Epoch:    rec.Envelope.GetEpoch(),
-		Sequence: rec.Envelope.GetSequence(),
-		ETag:     rec.ETag(),
-		OnWire:   state.OnWire,
-	}, nil
+	view := &record.View{State: *state, OnWire: state.OnWire}
+	rec.Identify(view)
+	view.Node = s.cfg.Self.Node
+	return view, nil
 }
 
 // onQuarantined updates the index once a crashing transfer's failure has been saved, so that the user can retry the transfer.

@@ -114,13 +114,14 @@ func (s *shard) refuse(ctx actor.Context, t *transferRow, msg any, sender *actor
 	owner.Refuse(ctx, sender, s.refusal(t))
 }
 
+// onRequest handles a request for a transfer, first reading its record if the transfer is not known.
 func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
 	t, ok := s.known(msg.TransferID())
 	if !ok {
 		s.lookUp(ctx, msg.TransferID(), msg, ctx.Sender())
 		return
 	}
-	s.deliver(ctx, t, msg, ctx.Sender())
+	s.handle(ctx, t, msg, ctx.Sender())
 }
 
 func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
