@@ -96,3 +96,12 @@ func (c *Config) UsePages(ctx context.Context, use func() error) *errcode.Error 
 	}
 	return backend.StoreError(err)
 }
+
+// FromPages is like [Config.UsePages], for a function that has a result.
+func (c *Config) FromPages[T any](ctx context.Context, use func() (T, error)) (result T, failure *errcode.Error) {
+	failure = c.UsePages(ctx, func() (err error) {
+		result, err = use()
+		return err
+	})
+	return result, failure
+}

@@ -120,9 +120,8 @@ func (a *batchActor) readPlan(ctx actor.Context) {
 	ref := a.state.Plan
 	a.interrupt = a.start(ctx, func(c context.Context) batch.Event {
 		var read batch.PlanRead
-		read.Err = a.cfg.UsePages(c, func() (err error) {
-			read.Entries, err = pages.Open(a.cfg.Pages, prefix).Get(c, ref)
-			return err
+		read.Entries, read.Err = a.cfg.FromPages(c, func() ([]plan.Entry, error) {
+			return pages.Open(a.cfg.Pages, prefix).Get(c, ref)
 		})
 		return read
 	})
@@ -136,9 +135,8 @@ func (a *batchActor) writeResult(ctx actor.Context, e batch.WriteResult) {
 		a.cfg.discard(c, open, e.Discard)
 		a.cfg.Transfers.Pause(c, e.Pause)
 		var written batch.ResultWritten
-		written.Err = a.cfg.UsePages(c, func() (err error) {
-			written.Page, err = pages.Open(a.cfg.Pages, prefix).Put(c, run, e.Entries)
-			return err
+		written.Page, written.Err = a.cfg.FromPages(c, func() (plan.PageRef, error) {
+			return pages.Open(a.cfg.Pages, prefix).Put(c, run, e.Entries)
 		})
 		return written
 	})

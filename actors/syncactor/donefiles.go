@@ -34,10 +34,8 @@ func (p *planner) withhold(ctx context.Context, page *plan.Page) error {
 // are complete. It schedules the markers in a page that no longer have to wait for their data files, and stores the
 // updated page.
 func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.Result, *errcode.Error) {
-	var entries []plan.Entry
-	failure := w.cfg.UsePages(ctx, func() (err error) {
-		entries, err = w.pages.Get(ctx, c.Ref)
-		return err
+	entries, failure := w.cfg.FromPages(ctx, func() ([]plan.Entry, error) {
+		return w.pages.Get(ctx, c.Ref)
 	})
 	if failure != nil {
 		return nil, failure
@@ -46,9 +44,8 @@ func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.R
 		return nil, backend.AsError(err)
 	}
 	var result syncs.PagePrepared
-	failure = w.cfg.UsePages(ctx, func() (err error) {
-		result.Ref, err = w.pages.Put(ctx, c.Run.Number, entries)
-		return err
+	result.Ref, failure = w.cfg.FromPages(ctx, func() (plan.PageRef, error) {
+		return w.pages.Put(ctx, c.Run.Number, entries)
 	})
 	return result, failure
 }

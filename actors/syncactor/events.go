@@ -82,10 +82,8 @@ func (w *worker) arrivals(ctx context.Context, table plan.Table, after string) i
 }
 
 func (w *worker) findEventEnd(ctx context.Context, c *syncs.FindEventEnd) (syncs.Result, *errcode.Error) {
-	var last string
-	err := w.cfg.UsePages(ctx, func() (err error) {
-		last, err = plan.EventEnd(c.Run, w.arrivals(ctx, c.Table, c.After))
-		return err
+	last, err := w.cfg.FromPages(ctx, func() (string, error) {
+		return plan.EventEnd(c.Run, w.arrivals(ctx, c.Table, c.After))
 	})
 	return syncs.EventEndFound{Last: last}, err
 }

@@ -74,9 +74,8 @@ func (a *syncActor) readLists(ctx actor.Context, first syncs.Event) {
 	wanted := a.sync.LongLists()
 	a.Go(ctx, func(c context.Context) any {
 		read := listsRead{first: first}
-		read.err = a.cfg.UsePages(c, func() (err error) {
-			read.lists, err = store.Lists(c, wanted)
-			return err
+		read.lists, read.err = a.cfg.FromPages(c, func() (map[string]plan.List, error) {
+			return store.Lists(c, wanted)
 		})
 		return read
 	})
@@ -181,10 +180,8 @@ func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page plan.Page
 	if spec.LongList.Name == "" {
 		return spec, nil
 	}
-	var entries []plan.Entry
-	failure := w.cfg.UsePages(ctx, func() (err error) {
-		entries, err = w.pages.Get(ctx, page)
-		return err
+	entries, failure := w.cfg.FromPages(ctx, func() ([]plan.Entry, error) {
+		return w.pages.Get(ctx, page)
 	})
 	return *spec.ForPage(entries, pass.Rules()), failure
 }

@@ -20,19 +20,17 @@ func (w *worker) tryPages(ctx context.Context, problem string, use func() error)
 }
 
 func (w *worker) readRefs(ctx context.Context, c *syncs.ReadRefs) (syncs.Result, *errcode.Error) {
-	var refs []plan.PageRef
-	err := w.cfg.UsePages(ctx, func() error {
-		refs = nil
+	refs, err := w.cfg.FromPages(ctx, func() (refs []plan.PageRef, _ error) {
 		for ref, err := range w.pages.Refs(ctx, c.Table, pages.Query{After: c.After}) {
 			if err != nil {
-				return err
+				return nil, err
 			}
 			refs = append(refs, ref)
 			if len(refs) == c.Limit {
 				break
 			}
 		}
-		return nil
+		return refs, nil
 	})
 	return syncs.RefsRead{Refs: refs}, err
 }
@@ -53,10 +51,8 @@ func (w *worker) preparePage(ctx context.Context, c *syncs.PreparePage) (syncs.R
 }
 
 func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.Result, *errcode.Error) {
-	var table plan.Table
-	err := w.cfg.UsePages(ctx, func() (err error) {
-		table, err = w.pages.Append(ctx, c.Run, c.Table, c.Refs...)
-		return err
+	table, err := w.cfg.FromPages(ctx, func() (plan.Table, error) {
+		return w.pages.Append(ctx, c.Run, c.Table, c.Refs...)
 	})
 	return syncs.PagesAppended{Table: table}, err
 }
@@ -77,11 +73,9 @@ func (w *worker) addPages(
 }
 
 func (w *worker) copyPreview(ctx context.Context, c *syncs.CopyPreview) (syncs.Result, *errcode.Error) {
-	var losses plan.Table
 	from := pages.Open(w.cfg.Pages, pages.Prefix(c.From.Of, c.From.Created))
-	err := w.cfg.UsePages(ctx, func() (err error) {
-		losses, err = w.pages.CopyLosses(ctx, c.Run, from, c.From.Table)
-		return err
+	losses, err := w.cfg.FromPages(ctx, func() (plan.Table, error) {
+		return w.pages.CopyLosses(ctx, c.Run, from, c.From.Table)
 	})
 	if err != nil && err.Code == errcode.StoreCorrupt {
 		err = syncs.PreviewGone(c.From.Of)
@@ -98,20 +92,18 @@ func (w *worker) compactReport(ctx context.Context, c *syncs.CompactReport) (res
 }
 
 func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syncs.Result, *errcode.Error) {
-	var index plan.Table
-	err := w.cfg.UsePages(ctx, func() (err error) {
+	index, err := w.cfg.FromPages(ctx, func() (plan.Table, error) {
 		var rest []plan.PageRef
 		for ref, err := range w.pages.Refs(ctx, c.Index, pages.Query{After: c.After}) {
 			if err == nil && len(rest) == 0 && c.After != "" {
 				ref, err = w.cutPage(ctx, c.Run, ref, c.After)
 			}
 			if err != nil {
-				return err
+				return nil, err
 			}
 			rest = append(rest, ref)
 		}
-		index, err = w.pages.Append(ctx, c.Run, c.Table, rest...)
-		return err
+		return w.pages.Append(ctx, c.Run, c.Table, rest...)
 	})
 	return syncs.IndexCompleted{Index: index}, err
 }
