@@ -80,13 +80,10 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 }
 
 // serve decodes a request, passes it to the handler answer, and encodes the response.
-func serve[Req, Res any, PReq interface {
+func serve[Req any, Res proto.Message, PReq interface {
 	*Req
 	proto.Message
-}, PRes interface {
-	*Res
-	proto.Message
-}](ctx context.Context, body []byte, answer func(context.Context, PReq) (PRes, error),
+}](ctx context.Context, body []byte, answer func(context.Context, PReq) (Res, error),
 ) ([]byte, error) {
 	req := PReq(new(Req))
 	if err := proto.Unmarshal(body, req); err != nil {

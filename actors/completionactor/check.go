@@ -101,37 +101,28 @@ func (a *aggregator) checkLater(ctx actor.Context, after time.Duration) {
 }
 
 // readEnds reads the records of members that appear to be finished or are unknown to all nodes.
-func (a *aggregator) readEnds(ctx context.Context, ids map[string]bool, out *membersFound) {
-	type end struct {
-		id            string
-		phase         transfer.Phase
-		gone, unknown bool
-	}
-	ends := make(chan end, len(ids))
-	panics.ForEach(ctx, entity.ParallelRequests, slices.Collect(maps.Keys(ids)), func(_ int, id string) {
-		e := end{id: id}
+func (a *aggregator) readEnds(ctx context.Context, members map[string]bool, out *membersFound) {
+	ids := slices.Collect(maps.Keys(members))
+	phases := make([]transfer.Phase, len(ids))
+	errs := make([]*errcode.Error, len(ids))
+	panics.ForEach(ctx, entity.ParallelRequests, ids, func(i int, id string) {
 		rec, err := a.cfg.Records.Read(ctx, id)
-		switch {
+		errs[i] = err
+		if err == nil {
+			phases[i] = transfer.Phase(rec.Body.GetPhase())
+		}
+	})
+	for i, id := range ids {
+		switch err := errs[i]; {
+		case phases[i].Terminal():
+			out.ended[id] = phases[i]
 		case err == nil:
-			e.phase = transfer.Phase(rec.Body.GetPhase())
 		case err.Code == errcode.NotFound:
-			e.gone = true
+			out.gone = append(out.gone, id)
 		case record.IsIntact(err): // the member may still complete, and the outcome is final
 		case err.Code == errcode.Quarantined:
-			e.phase = transfer.PhaseFailed
+			out.ended[id] = transfer.PhaseFailed
 		default:
-			e.unknown = true
-		}
-		ends <- e
-	})
-	close(ends)
-	for e := range ends {
-		switch {
-		case e.gone:
-			out.gone = append(out.gone, e.id)
-		case e.phase.Terminal():
-			out.ended[e.id] = e.phase
-		case e.unknown:
 			out.incomplete = true
 		}
 	}

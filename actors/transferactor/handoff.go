@@ -84,11 +84,9 @@ func (t *transferActor) finishParts(ctx actor.Context, grace time.Duration) {
 			run.Wait()
 			close(finished)
 		})
-		timer := time.NewTimer(grace)
-		defer timer.Stop()
 		select {
 		case <-finished:
-		case <-timer.C:
+		case <-time.After(grace):
 		case <-c.Done():
 		}
 		return &partsFinished{}

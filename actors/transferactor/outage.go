@@ -3,6 +3,7 @@ package transferactor
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -177,8 +178,7 @@ func (t *transferActor) outageReport(ev transfer.Event) *admission.Attempt {
 	cfg := t.cfg
 	spec := t.state.Spec
 	isForwarded := spec.Source.Scheme().Proxy == place.HTTPProxy && cmp.Or(spec.Source.Network.Proxy, spec.Source.Network.HTTPProxy) != ""
-	const serviceUnavailable = 503
-	report.MayBeFromProxy = isForwarded && report.Err.Status == serviceUnavailable && report.Err.RetryAfter == 0
+	report.MayBeFromProxy = isForwarded && report.Err.Status == http.StatusServiceUnavailable && report.Err.RetryAfter == 0
 	report.Canary = func(ctx context.Context) bool {
 		kept := cfg.KeptFile(ctx, &spec)
 		if kept == nil {
@@ -208,9 +208,8 @@ func (t *transferActor) outageReport(ev transfer.Event) *admission.Attempt {
 // mayBeBrokenLink reports whether err may indicate a dead URL. A busy or unresponsive host is left to its circuit
 // breaker.
 func mayBeBrokenLink(err *errcode.Error, redirected bool) bool {
-	const badGateway, gatewayTimeout = 502, 504
 	if err.IsResponse() {
-		fromGateway := err.Status == badGateway || err.Status == gatewayTimeout
+		fromGateway := err.Status == http.StatusBadGateway || err.Status == http.StatusGatewayTimeout
 		return err.MayConcernOneFile() || fromGateway
 	}
 	return err.Code == errcode.DNS || err.Code == errcode.TLSVerify || redirected
