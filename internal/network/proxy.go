@@ -134,22 +134,9 @@ func cutProxyLogin(raw string) (string, *url.Userinfo) {
 	raw = scheme + "://" + strings.TrimPrefix(rest, login+"@")
 	name, password, hasPassword := strings.Cut(login, ":")
 	if !hasPassword {
-		return raw, url.User(unescapeLogin(name))
+		return raw, url.User(place.DecodeEscapes(name))
 	}
-	return raw, url.UserPassword(unescapeLogin(name), unescapeLogin(password))
-}
-
-// unescapeLogin decodes percent escapes, leaving invalid ones unchanged.
-func unescapeLogin(s string) string {
-	pieces := strings.Split(s, "%")
-	for i := 1; i < len(pieces); i++ {
-		decoded, err := url.PathUnescape("%" + pieces[i])
-		if err != nil {
-			decoded = "%" + pieces[i]
-		}
-		pieces[i] = decoded
-	}
-	return strings.Join(pieces, "")
+	return raw, url.UserPassword(place.DecodeEscapes(name), place.DecodeEscapes(password))
 }
 
 // ProxyWithoutLogin returns the URL of a proxy without its user and password, or "" if the URL is invalid.

@@ -5,8 +5,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/place"
 )
@@ -50,14 +50,7 @@ func RedactedResponse(u *url.URL, status int, h http.Header) content.Response {
 // printable truncates a value and removes control characters, including C1 controls and bidi overrides, so that it is
 // safe to print on a terminal.
 func printable(s string) string {
-	s = strings.ToValidUTF8(s, "\uFFFD")
-	if len(s) > maxReportedValue {
-		cut := maxReportedValue
-		for !utf8.RuneStart(s[cut]) {
-			cut--
-		}
-		s = s[:cut]
-	}
+	s = chars.Cut(strings.ToValidUTF8(s, "\uFFFD"), maxReportedValue)
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r < 0x20, r >= 0x7f && r < 0xa0, r >= 0x200e && r <= 0x200f, r >= 0x202a && r <= 0x202e,

@@ -2,9 +2,10 @@ package network
 
 import (
 	"encoding/hex"
-	"fmt"
 	"net/url"
 	"strings"
+
+	"godwit/transfer/chars"
 )
 
 // escapePath percent-encodes characters that are common in URL paths but forbidden by RFC 3986, section 3.3. raw may be
@@ -15,21 +16,9 @@ func escapePath(raw string) string {
 		return raw
 	}
 	start := pathStart(raw)
-	end := len(raw)
-	if i := strings.IndexAny(raw[start:], "?#"); i >= 0 {
-		end = start + i
-	}
-	var out strings.Builder
-	out.WriteString(raw[:start])
-	for i := start; i < end; i++ {
-		if c := raw[i]; needsEscape(rune(c)) {
-			fmt.Fprintf(&out, "%%%02X", c)
-		} else {
-			out.WriteByte(c)
-		}
-	}
-	out.WriteString(raw[end:])
-	return out.String()
+	end := pathEnd(raw)
+	path := chars.EscapeBytes(raw[start:end], "%%%02X", func(_ int, c byte) bool { return needsEscape(rune(c)) })
+	return raw[:start] + path + raw[end:]
 }
 
 func needsEscape(r rune) bool {
@@ -52,6 +41,9 @@ func pathStart(raw string) int {
 	return len(raw)
 }
 
+// pathEnd returns the index at which the query or fragment begins, or the length of raw if it has neither.
+func pathEnd(raw string) int { return strings.IndexAny(raw+"?", "?#") }
+
 // parseURL is like url.Parse but preserves the existing percent-encoding of the path.
 func parseURL(raw string) (*url.URL, error) { return url.Parse(escapePath(raw)) }
 
@@ -59,21 +51,13 @@ func parseURL(raw string) (*url.URL, error) { return url.Parse(escapePath(raw)) 
 // header: spaces, backslashes, non-ASCII bytes, and stray percent signs in the path.
 func escapeTarget(raw string) string {
 	start := pathStart(raw)
-	path := true
-	var out strings.Builder
-	out.WriteString(raw[:start])
-	for i := start; i < len(raw); i++ {
-		c := raw[i]
-		path = path && c != '?' && c != '#'
-		isStrayPercent := path && c == '%' && !escapeAt(raw, i)
+	rest := raw[start:]
+	end := pathEnd(rest)
+	return raw[:start] + chars.EscapeBytes(rest, "%%%02X", func(i int, c byte) bool {
+		isStrayPercent := i < end && c == '%' && !escapeAt(rest, i)
 		isUnsafe := c == ' ' || c == '\\' || c >= 0x80
-		if isUnsafe || isStrayPercent {
-			fmt.Fprintf(&out, "%%%02X", c)
-		} else {
-			out.WriteByte(c)
-		}
-	}
-	return out.String()
+		return isUnsafe || isStrayPercent
+	})
 }
 
 // escapeAt reports whether s[i] is followed by two hexadecimal digits.

@@ -107,3 +107,17 @@ func Cut(s string, n int) string {
 	}
 	return s[:n]
 }
+
+// EscapeBytes replaces each byte of s for which needsEscape returns true with its value in the given format, such as
+// "%%%02X". i is the byte's index.
+func EscapeBytes(s, format string, needsEscape func(i int, c byte) bool) string {
+	out := make([]byte, 0, len(s))
+	for i, c := range []byte(s) {
+		if needsEscape(i, c) {
+			out = fmt.Appendf(out, format, c)
+		} else {
+			out = append(out, c)
+		}
+	}
+	return string(out)
+}

@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"mime"
 	"net/http"
 	"strconv"
@@ -80,30 +79,17 @@ func propertiesOf(name string, opts backend.CompleteOptions, md5Sum []byte) prop
 
 // headerValue percent-encodes bytes that are not printable ASCII, because Azure rejects them.
 func headerValue(text string) *string {
-	var out []byte
-	for _, c := range []byte(strings.TrimSpace(text)) {
-		if c < ' ' || c > '~' {
-			out = fmt.Appendf(out, "%%%02X", c)
-		} else {
-			out = append(out, c)
-		}
-	}
-	return optional(string(out))
+	isUnprintable := func(_ int, c byte) bool { return c < ' ' || c > '~' }
+	return optional(chars.EscapeBytes(strings.TrimSpace(text), "%%%02X", isUnprintable))
 }
 
 // encodeKey converts a user metadata key to a C# identifier, as Azure requires: a-b becomes a_x2d_b.
 func encodeKey(key string) string {
-	var out []byte
-	for i, c := range []byte(key) {
+	return chars.EscapeBytes(key, "_x%02x_", func(i int, c byte) bool {
 		isLeadingDigit := i == 0 && unicode.IsDigit(rune(c))
 		isAllowed := c == '_' || chars.IsAlphanumeric(rune(c))
-		if isAllowed && !isLeadingDigit {
-			out = append(out, c)
-		} else {
-			out = fmt.Appendf(out, "_x%02x_", c)
-		}
-	}
-	return string(out)
+		return isLeadingDigit || !isAllowed
+	})
 }
 
 // decodeKey reverses encodeKey for keys that are valid header names. It returns other keys unchanged.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/storage/backend"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 )
 
@@ -55,6 +56,5 @@ func isContentType(s string) bool {
 
 // IsToken reports whether s is valid in a metadata header and in a file name.
 func IsToken(s string) bool {
-	const allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
-	return len(s) > 0 && len(s) <= 200 && strings.Trim(s, allowed) == ""
+	return len(s) > 0 && len(s) <= 200 && chars.Only(s, "._-")
 }

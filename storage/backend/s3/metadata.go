@@ -2,7 +2,6 @@ package s3
 
 import (
 	"errors"
-	"fmt"
 	"mime"
 	"net/http"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 )
 
@@ -88,15 +88,7 @@ func metadataHeaders(m content.Metadata, token string) map[string]string {
 // encodeName percent-encodes the bytes that are not valid in a header name. Google Cloud Storage allows any character
 // in metadata keys.
 func encodeName(name string) string {
-	var out []byte
-	for _, c := range []byte(name) {
-		if httpguts.IsTokenRune(rune(c)) {
-			out = append(out, c)
-		} else {
-			out = fmt.Appendf(out, "%%%02x", c)
-		}
-	}
-	return string(out)
+	return chars.EscapeBytes(name, "%%%02x", func(_ int, c byte) bool { return !httpguts.IsTokenRune(rune(c)) })
 }
 
 // encodeValue applies RFC 2047 encoding to a value that is not valid in a header.
