@@ -120,14 +120,8 @@ func badNetwork(message string) *errcode.Error {
 func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 	config := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12, InsecureSkipVerify: r.insecure}
 	if r.authorities != "" {
-		pool, err := x509.SystemCertPool()
-		if err != nil {
-			pool = x509.NewCertPool()
-		}
-		if roots != nil {
-			pool = roots.Clone()
-		}
-		if !pool.AppendCertsFromPEM([]byte(r.authorities)) {
+		pool, ok := WithAuthorities(roots, r.authorities)
+		if !ok {
 			return nil, badNetwork("CA file contains no PEM certificate")
 		}
 		config.RootCAs = pool
@@ -142,6 +136,19 @@ func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 		config.Renegotiation = tls.RenegotiateOnceAsClient
 	}
 	return config, nil
+}
+
+// WithAuthorities returns a copy of roots with the certificates in pem added, and reports whether pem has any. A nil
+// roots means the system's CAs.
+func WithAuthorities(roots *x509.CertPool, pem string) (pool *x509.CertPool, ok bool) {
+	if roots != nil {
+		pool = roots.Clone()
+	} else if system, err := x509.SystemCertPool(); err == nil {
+		pool = system
+	} else {
+		pool = x509.NewCertPool()
+	}
+	return pool, pool.AppendCertsFromPEM([]byte(pem))
 }
 
 // Reach returns the Route to use for u. It returns an error if the egress policy forbids u.

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"io"
 	"io/fs"
 	"iter"
 	"net/http"
@@ -356,4 +357,10 @@ type TimeChange struct {
 	ETag string
 	// Header holds the user's object headers, for servers that must rewrite the object.
 	Header http.Header
+}
+
+// ReadCloser reads from one source and closes another, such as the body that the source wraps.
+type ReadCloser struct {
+	io.Reader
+	io.Closer
 }

@@ -12,6 +12,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
+	"godwit/storage/backend/objstore"
 	"godwit/transfer/place"
 )
 
@@ -47,6 +48,7 @@ const (
 
 // Backend reads, writes and removes the blobs of one storage account.
 type Backend struct {
+	objstore.WholeParts
 	account account.Binding[*client]
 	pool    *backend.BufferPool
 }

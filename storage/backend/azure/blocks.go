@@ -6,7 +6,6 @@ import (
 	"crypto/md5"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"time"
@@ -215,17 +214,4 @@ func (b *Backend) ListParts(ctx context.Context, up backend.Upload) (parts []bac
 // blob is next written. Any request that discards them sooner could destroy another writer's data.
 func (b *Backend) Abort(ctx context.Context, up backend.Upload) error {
 	return b.Permits(ctx, backend.CleanUp, backend.At(urlPrefix+up.Name))
-}
-
-// Sync implements [backend.PartWriter]. It does nothing, because stored blocks are already durable.
-func (*Backend) Sync(context.Context, backend.Upload) error { return nil }
-
-// ContinuePart implements [backend.PartWriter]. It is unsupported, because a block must be written in one request.
-func (*Backend) ContinuePart(_ context.Context, up backend.Upload, _ backend.Part, _ int64) (backend.PartSink, error) {
-	return nil, backend.StoreError(&storage.Error{Op: "continue part", Name: up.Name, Kind: storage.ErrUnsupported})
-}
-
-// ReadBack implements [backend.PartWriter]. It is unsupported, because uncommitted blocks cannot be read.
-func (*Backend) ReadBack(_ context.Context, up backend.Upload, _ int64) (io.ReadCloser, error) {
-	return nil, backend.StoreError(&storage.Error{Op: "read back", Name: up.Name, Kind: storage.ErrUnsupported})
 }

@@ -207,10 +207,7 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 		resp.Body = http.MaxBytesReader(nil, resp.Body, maxDocument)
 	}
 	if x.document != nil {
-		resp.Body = struct {
-			io.Reader
-			io.Closer
-		}{io.TeeReader(resp.Body, x.document), resp.Body}
+		resp.Body = backend.ReadCloser{Reader: io.TeeReader(resp.Body, x.document), Closer: resp.Body}
 	}
 	return resp, nil
 }

@@ -172,19 +172,10 @@ func (b *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err er
 		return err
 	}
 	name := strings.TrimSuffix(at.Name(), "/") + "/"
-	bucket, marker, _ := strings.Cut(name, "/")
-	generation := ""
-	for key, err := range c.keys(ctx, objstore.KeyQuery{Bucket: bucket, Prefix: marker}) {
-		if err != nil {
-			return err
-		}
-		if key.Name != marker || key.Size > 0 {
-			return errcode.Errorf(errcode.DestExists, "folder is not empty")
-		}
-		generation = key.ETag
+	bucket, prefix, _ := strings.Cut(name, "/")
+	marker, err := objstore.OnlyMarker(c.keys(ctx, objstore.KeyQuery{Bucket: bucket, Prefix: prefix}), prefix)
+	if err != nil || marker.ETag == "" {
+		return err
 	}
-	if generation == "" {
-		return nil
-	}
-	return c.remove(ctx, name, generation)
+	return c.remove(ctx, name, marker.ETag)
 }

@@ -70,10 +70,7 @@ func (b *Backend) Put(ctx context.Context, at backend.Location, data []byte, opt
 }
 
 func enclose(head []byte, body io.ReadCloser, foot []byte) io.ReadCloser {
-	return struct {
-		io.Reader
-		io.Closer
-	}{io.MultiReader(bytes.NewReader(head), body, bytes.NewReader(foot)), body}
+	return backend.ReadCloser{Reader: io.MultiReader(bytes.NewReader(head), body, bytes.NewReader(foot)), Closer: body}
 }
 
 func uploadPath(name string) string { return "/upload" + apiPath + objectsPath(name) }

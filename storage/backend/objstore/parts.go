@@ -33,6 +33,24 @@ func NewSink(ctx context.Context, pool *backend.BufferPool, name string, part ba
 	return &partWriter{pool: pool, store: gated, name: name, number: part.Number, offset: part.Offset, buf: buf, crc: crc64nvme.New()}, nil
 }
 
+// WholeParts provides the methods of [backend.PartWriter] that have nothing to do in a store that receives each part in
+// one request.
+type WholeParts struct{}
+
+// Sync implements [backend.PartWriter]. It does nothing, because stored parts are already durable.
+func (WholeParts) Sync(context.Context, backend.Upload) error { return nil }
+
+// ContinuePart implements [backend.PartWriter]. It is unsupported, because a part must be written in one request.
+func (WholeParts) ContinuePart(_ context.Context, up backend.Upload, _ backend.Part, _ int64) (backend.PartSink, error) {
+	return nil, backend.StoreError(&storage.Error{Op: "continue part", Name: up.Name, Kind: storage.ErrUnsupported})
+}
+
+// ReadBack implements [backend.PartWriter]. It is unsupported, because parts cannot be read until the upload is
+// completed.
+func (WholeParts) ReadBack(_ context.Context, up backend.Upload, _ int64) (io.ReadCloser, error) {
+	return nil, backend.StoreError(&storage.Error{Op: "read back", Name: up.Name, Kind: storage.ErrUnsupported})
+}
+
 // partWriter buffers a single part in memory taken from the buffer pool.
 type partWriter struct {
 	pool   *backend.BufferPool

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"path"
 
+	"godwit/internal/network"
 	"godwit/internal/textfile"
 	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/place"
@@ -68,7 +69,7 @@ func (s *Backend) As(a Account) (*Backend, error) {
 		cfg.refresh = a.Refresh
 	}
 	if a.Authorities != "" {
-		cfg.RootCAs = withAuthorities(cfg.RootCAs, a.Authorities)
+		cfg.RootCAs, _ = network.WithAuthorities(cfg.RootCAs, a.Authorities) // if none is valid, verification fails later
 		cfg.authorities += "\n" + a.Authorities
 	}
 	cfg.proxy = cmp.Or(a.Proxy, cfg.proxy)
@@ -120,18 +121,4 @@ func (c *Config) useEndpoint(endpoint string) {
 		reserved := c.Reserved
 		c.Reserved = func(name string) bool { return reserved(name) || reserved(path.Join("/", u.Path, name)[1:]) }
 	}
-}
-
-// withAuthorities returns a pool with additional certificates. A nil pool stands for the system
-// pool.
-func withAuthorities(pool *x509.CertPool, pem string) *x509.CertPool {
-	if pool != nil {
-		pool = pool.Clone()
-	} else if system, err := x509.SystemCertPool(); err == nil {
-		pool = system
-	} else {
-		pool = x509.NewCertPool()
-	}
-	pool.AppendCertsFromPEM([]byte(pem))
-	return pool
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"strings"
@@ -44,6 +43,7 @@ const objectTimeout = 20 * time.Second
 // Backend reads, writes and removes the objects of one S3 server, with one identity. Inside this
 // package an object has the name "bucket/key".
 type Backend struct {
+	objstore.WholeParts
 	*server
 	guard backend.Guard
 	// prefix is prepended to an object name to form the URL that the guard checks.
@@ -163,18 +163,10 @@ func (s *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, 
 	return info, nil
 }
 
-func (s *Backend) stat(ctx context.Context, name string) (backend.Info, error) {
-	bucket, key, err := s.split("stat", name)
-	if err != nil {
-		return backend.Info{}, err
-	}
-	var info backend.Info
-	err = s.withChecksum(func(wanted bool) error {
-		return s.retryRead(ctx, "stat", name, func(ctx context.Context, t *exchange) error {
-			found, err := s.core.StatObject(ctx, bucket, key, minio.StatObjectOptions{Checksum: wanted})
-			info = objectInfo(found, t.received)
-			return err
-		})
+func (s *Backend) stat(ctx context.Context, name string) (info backend.Info, err error) {
+	err = s.withChecksum(func(wanted bool) (err error) {
+		info, _, err = s.headWith(ctx, name, minio.StatObjectOptions{Checksum: wanted})
+		return err
 	})
 	if errors.Is(err, backend.ErrNotPermitted) { // reading a KMS-encrypted object's checksum requires kms:Decrypt
 		info, _, err = s.head(ctx, name)
@@ -237,16 +229,6 @@ func (s *Backend) removeOnce(ctx context.Context, name, bucket, key, etag string
 		return nil
 	}
 	return t.fail("delete", name, kind, err)
-}
-
-// Sync implements [backend.PartWriter]. It does nothing, because the server is responsible for the durability of stored
-// parts.
-func (s *Backend) Sync(context.Context, backend.Upload) error { return nil }
-
-// ReadBack implements [backend.PartWriter]. It is unsupported, because parts cannot be read until the upload is
-// completed.
-func (s *Backend) ReadBack(_ context.Context, up backend.Upload, _ int64) (io.ReadCloser, error) {
-	return nil, backend.StoreError(&storage.Error{Op: "read back", Name: up.Name, Kind: storage.ErrUnsupported})
 }
 
 // ClockSkew returns the server's clock minus this machine's, measured with a request for the

@@ -4,11 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/transfer/content"
-	"godwit/transfer/errcode"
 )
 
 // ListBuckets implements [backend.BucketLister].
@@ -18,13 +16,10 @@ func (s *Backend) ListBuckets(ctx context.Context, at backend.Location) (buckets
 	if err != nil {
 		return nil, err
 	}
-	err = objstore.Retry(ctx, func() error {
-		ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
-		defer cancel()
-		ctx, t := newExchange(ctx, "")
+	err = s.retryRead(ctx, "list", "the buckets", func(ctx context.Context, _ *exchange) error {
 		listed, err := s.core.ListBuckets(ctx)
 		if err != nil {
-			return t.fail("list", "the buckets", kindRead, err)
+			return err
 		}
 		for _, b := range listed {
 			buckets = append(buckets, backend.Info{Path: b.Name + "/", Dir: true, Size: content.UnknownSize, ModTime: b.CreationDate})
@@ -52,19 +47,10 @@ func (s *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err er
 	if err != nil {
 		return err
 	}
-	marker := key + "/"
-	marked := false
-	for k, err := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: marker}) {
-		if err != nil {
-			return err
-		}
-		if k.Name != marker || k.Size > 0 {
-			return errcode.Errorf(errcode.DestExists, "folder is not empty")
-		}
-		marked = true
+	prefix := key + "/"
+	marker, err := objstore.OnlyMarker(s.keys(ctx, keyQuery{Bucket: bucket, Prefix: prefix}), prefix)
+	if err != nil || marker.Name == "" {
+		return err
 	}
-	if !marked {
-		return nil
-	}
-	return objstore.Retry(ctx, func() error { return s.removeOnce(ctx, name, bucket, marker, "") })
+	return objstore.Retry(ctx, func() error { return s.removeOnce(ctx, name, bucket, marker.Name, "") })
 }

@@ -1,7 +1,6 @@
 package s3
 
 import (
-	"errors"
 	"mime"
 	"net/http"
 	"slices"
@@ -118,10 +117,7 @@ func withMetadata(name string, m content.Metadata, token string, send func(minio
 	return result, err
 }
 
-func isTooLarge(err error) bool {
-	answer, ok := errors.AsType[*ResponseError](err)
-	return ok && answer.Code == codeMetadataTooLarge
-}
+func isTooLarge(err error) bool { return hasCode(err, codeMetadataTooLarge) }
 
 // crowdsOut reports whether the user's metadata leaves no room for the upload token within the size limit. It counts
 // each key's header prefix toward the total, because some servers do.

@@ -37,11 +37,6 @@ func (s *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 	return objstore.NewSink(ctx, s.pool, up.Name, backend.Part{Number: number, Offset: offset, Size: size}, store)
 }
 
-// ContinuePart implements [backend.PartWriter]. It is unsupported, because a part must be written in one request.
-func (s *Backend) ContinuePart(_ context.Context, up backend.Upload, _ backend.Part, _ int64) (backend.PartSink, error) {
-	return nil, backend.StoreError(&storage.Error{Op: "continue part", Name: up.Name, Kind: storage.ErrUnsupported})
-}
-
 // storePart sends a part, with retries.
 func (s *Backend) storePart(ctx context.Context, up backend.Upload, part backend.Part, data []byte) (etag string, err error) {
 	_, checked := uploadID(up)
@@ -91,11 +86,10 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 // has other causes too, so the part limit is lowered only if the number exceeds fewParts, the known limit of some
 // servers.
 func (s *Backend) withPartLimit(err error, number int) error {
-	e, _ := errors.AsType[*storage.Error](err)
-	answer, ok := errors.AsType[*ResponseError](err)
-	if !ok || answer.Code != "InvalidArgument" || number == 1 {
+	if !hasCode(err, "InvalidArgument") || number == 1 {
 		return err
 	}
+	e, _ := errors.AsType[*storage.Error](err)
 	e.Err = fmt.Errorf("server rejected part %d; if it limits the number of parts, use a larger --part-size: %w",
 		number, e.Err)
 	if number > fewParts {

@@ -92,13 +92,17 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 }
 
 // head returns an object's Info, without its checksum, and the response header.
-func (s *Backend) head(ctx context.Context, name string) (info backend.Info, header http.Header, err error) {
+func (s *Backend) head(ctx context.Context, name string) (backend.Info, http.Header, error) {
+	return s.headWith(ctx, name, minio.StatObjectOptions{})
+}
+
+func (s *Backend) headWith(ctx context.Context, name string, opts minio.StatObjectOptions) (info backend.Info, header http.Header, err error) {
 	bucket, key, err := s.split("stat", name)
 	if err != nil {
 		return info, nil, err
 	}
 	err = s.retryRead(ctx, "stat", name, func(ctx context.Context, t *exchange) error {
-		found, err := s.core.StatObject(ctx, bucket, key, minio.StatObjectOptions{})
+		found, err := s.core.StatObject(ctx, bucket, key, opts)
 		header = t.received
 		info = objectInfo(found, header)
 		return err

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
+	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/place"
@@ -227,10 +228,7 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 		resp.Body = http.MaxBytesReader(nil, resp.Body, maxListing)
 	}
 	if err == nil && t.answer != nil {
-		resp.Body = struct {
-			io.Reader
-			io.Closer
-		}{io.TeeReader(resp.Body, t.answer), resp.Body}
+		resp.Body = backend.ReadCloser{Reader: io.TeeReader(resp.Body, t.answer), Closer: resp.Body}
 	}
 	t.recordResponse(start, resp, err)
 	return resp, err

@@ -133,10 +133,7 @@ func measure(r *backend.Response, expected int64) error {
 		return nil
 	}
 	start, err := io.ReadAll(io.LimitReader(r.Body, expected+1))
-	r.Body = struct {
-		io.Reader
-		io.Closer
-	}{io.MultiReader(bytes.NewReader(start), r.Body), r.Body}
+	r.Body = backend.ReadCloser{Reader: io.MultiReader(bytes.NewReader(start), r.Body), Closer: r.Body}
 	if int64(len(start)) == expected {
 		r.Size = expected
 		r.Length = expected

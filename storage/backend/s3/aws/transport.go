@@ -17,6 +17,7 @@ import (
 
 	"godwit/internal/hostgate"
 	"godwit/internal/lazyregexp"
+	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 )
 
@@ -205,10 +206,7 @@ func refusalReason(resp *http.Response) (code, region string) {
 		return "", ""
 	}
 	start, _ := io.ReadAll(io.LimitReader(resp.Body, maxRefusal))
-	resp.Body = struct {
-		io.Reader
-		io.Closer
-	}{io.MultiReader(bytes.NewReader(start), resp.Body), resp.Body}
+	resp.Body = backend.ReadCloser{Reader: io.MultiReader(bytes.NewReader(start), resp.Body), Closer: resp.Body}
 	var refusal struct{ Code, Region string }
 	if xml.Unmarshal(start, &refusal) != nil {
 		refusal.Region = ""
