@@ -22,14 +22,14 @@ func (r contentRange) whole() bool { return r.First == 0 && r.length() == r.Tota
 
 // parseContentRange parses a Content-Range header with the unit "bytes" (RFC 9110, section 14.4).
 func parseContentRange(s string) (contentRange, bool) {
-	unit, rest, ok := strings.Cut(s, " ")
-	if !ok || !strings.EqualFold(unit, "bytes") {
+	// If a separator is missing, the number after it is empty and therefore invalid.
+	unit, rest, _ := strings.Cut(s, " ")
+	span, size, _ := strings.Cut(rest, "/")
+	first, last, _ := strings.Cut(span, "-")
+	if !strings.EqualFold(unit, "bytes") {
 		return contentRange{}, false
 	}
-	span, size, ok := strings.Cut(rest, "/")
-	if !ok {
-		return contentRange{}, false
-	}
+	var ok bool
 	r := contentRange{First: -1, Last: -1, Total: content.UnknownSize}
 	if size != "*" {
 		if r.Total, ok = network.ParseNumber(size); !ok {
@@ -38,10 +38,6 @@ func parseContentRange(s string) (contentRange, bool) {
 	}
 	if span == "*" {
 		return r, size != "*"
-	}
-	first, last, ok := strings.Cut(span, "-")
-	if !ok {
-		return contentRange{}, false
 	}
 	if r.First, ok = network.ParseNumber(first); !ok {
 		return contentRange{}, false

@@ -120,7 +120,7 @@ func (p *htmlPage) end(err error, inTag bool) error {
 	switch {
 	case !errors.Is(err, io.EOF) && !errors.Is(err, html.ErrBufferExceeded):
 		return err
-	case !p.isIndex && !p.AnyTitle:
+	case !p.countsAsIndex():
 		return unknownPage()
 	case !errors.Is(err, io.EOF):
 		return tokenTooLong()

@@ -34,6 +34,17 @@ type protocol interface {
 	discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure
 }
 
+// sessionless provides the methods of a protocol that creates no session.
+type sessionless struct{}
+
+func (sessionless) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
+	return upload.Opened{}, nil
+}
+
+func (sessionless) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure {
+	return nil
+}
+
 // protocols holds the implementation of every protocol except auto.
 var protocols = map[outgoing.Protocol]protocol{
 	outgoing.ProtocolPut:   whole{},

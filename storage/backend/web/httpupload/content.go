@@ -3,6 +3,7 @@ package httpupload
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"hash"
@@ -117,15 +118,15 @@ func contentStartsWith(ctx context.Context, d *upload.Upload, prefix []byte) (bo
 	return bytes.Equal(own, prefix), nil
 }
 
-// knownSum returns the SHA-256 of the content, if the sum is known and the n bytes at offset are
-// the whole content.
-func knownSum(d *upload.Upload, offset, n int64) ([]byte, bool) {
-	isWhole := offset == 0 && n == d.Size
-	if !isWhole || d.SHA256 == "" {
-		return nil, false
+// rangeSHA256 returns the SHA-256 of the n bytes at offset. It reads them unless they are the whole content and its sum
+// is known.
+func rangeSHA256(ctx context.Context, d *upload.Upload, offset, n int64) ([]byte, *upload.Failure) {
+	if isWhole := offset == 0 && n == d.Size; isWhole && d.SHA256 != "" {
+		if sum, err := hex.DecodeString(d.SHA256); err == nil {
+			return sum, nil
+		}
 	}
-	sum, err := hex.DecodeString(d.SHA256)
-	return sum, err == nil
+	return hashRange(ctx, d, sha256.New(), offset, n)
 }
 
 // mediaType returns the media type set by the user, falling back to the known type of the content.

@@ -2,7 +2,6 @@ package httpupload
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
 	"mime"
@@ -340,15 +339,11 @@ func contentDigest(ctx context.Context, d *upload.Upload, h http.Header, at, n i
 	if !d.Outgoing.DigestHeaders || n == 0 {
 		return nil
 	}
-	sum, known := knownSum(d, at, n)
-	if !known {
-		var f *upload.Failure
-		if sum, f = hashRange(ctx, d, sha256.New(), at, n); f != nil {
-			return f
-		}
+	sum, f := rangeSHA256(ctx, d, at, n)
+	if f == nil {
+		h.Set("Content-Digest", digestField(sum))
 	}
-	h.Set("Content-Digest", digestField(sum))
-	return nil
+	return f
 }
 
 func digestField(sha256 []byte) string {

@@ -18,13 +18,7 @@ const rangeChunk = 15 << 20
 // ranged sends the content in order, in PUTs with a Content-Range (RFC 9110, section 14.5). There
 // is no session: each successful response confirms its chunk, and HEAD may report how much is
 // stored.
-type ranged struct{}
-
-func (ranged) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
-	return upload.Opened{}, nil
-}
-
-func (ranged) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
+type ranged struct{ sessionless }
 
 // find asks the server how many bytes it has received. The result is capped at the last confirmed offset, because any
 // bytes beyond it may come from an earlier upload to the same URL.

@@ -153,9 +153,6 @@ func (t *touching) Read(p []byte) (int, error) {
 // declaresComplete reports whether the Upload-Complete header is set to true.
 func declaresComplete(h http.Header) bool {
 	item, err := httpsfv.UnmarshalItem(h.Values("Upload-Complete"))
-	if err != nil {
-		return false
-	}
-	yes, ok := item.Value.(bool)
-	return ok && yes
+	yes, _ := item.Value.(bool)
+	return err == nil && yes
 }

@@ -20,11 +20,7 @@ const (
 
 // presigned performs an S3 multipart upload using URLs that were presigned by a third party, both for the parts and for
 // completing the upload.
-type presigned struct{}
-
-func (presigned) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
-	return upload.Opened{}, nil
-}
+type presigned struct{ sessionless }
 
 // find returns the offset saved in the session. It cannot ask the server, because there is no presigned URL for listing
 // the uploaded parts.

@@ -3,9 +3,7 @@ package httpupload
 import (
 	"context"
 	"crypto/sha1" //nolint:gosec // the one algorithm that every tus server with checksums has
-	"crypto/sha256"
 	"encoding/base64"
-	"hash"
 	"net/http"
 	"slices"
 	"strconv"
@@ -311,21 +309,16 @@ func (u *tusUpload) deliver(ctx context.Context, c *Client, d *upload.Upload, m 
 }
 
 // checksum sets the Upload-Checksum header. Computing it requires an extra pass over the request's content.
-func (u *tusUpload) checksum(ctx context.Context, d *upload.Upload, header http.Header, at, n int64) *upload.Failure {
-	var h hash.Hash
+func (u *tusUpload) checksum(ctx context.Context, d *upload.Upload, header http.Header, at, n int64) (f *upload.Failure) {
+	var sum []byte
 	switch d.Session.Checksum {
 	case "":
 		return nil
 	case "sha1":
-		h = sha1.New() //nolint:gosec // see the import
+		sum, f = hashRange(ctx, d, sha1.New(), u.base+at, n) //nolint:gosec // see the import
 	default:
-		if sum, ok := knownSum(d, u.base+at, n); ok {
-			header.Set("Upload-Checksum", "sha256 "+base64.StdEncoding.EncodeToString(sum))
-			return nil
-		}
-		h = sha256.New()
+		sum, f = rangeSHA256(ctx, d, u.base+at, n)
 	}
-	sum, f := hashRange(ctx, d, h, u.base+at, n)
 	if f == nil {
 		header.Set("Upload-Checksum", d.Session.Checksum+" "+base64.StdEncoding.EncodeToString(sum))
 	}

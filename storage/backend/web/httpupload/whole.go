@@ -12,17 +12,11 @@ import (
 
 // whole is the upload protocol that sends all of the content in a single request, such as a PUT or POST. It cannot
 // query the server for progress.
-type whole struct{}
-
-func (whole) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
-	return upload.Opened{}, nil
-}
+type whole struct{ sessionless }
 
 func (whole) find(context.Context, *Client, *upload.Upload) (upload.Found, *upload.Failure) {
 	return upload.Found{}, nil
 }
-
-func (whole) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
 
 func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ upload.Progress) (*upload.Answer, *upload.Failure) {
 	if d.Ending() {
