@@ -7,6 +7,7 @@ package webdav
 import (
 	"cmp"
 	"context"
+	"errors"
 	"mime"
 	"net/http"
 	"slices"
@@ -185,12 +186,9 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location, etag strin
 		return backend.IsFolder()
 	}
 	if etag != "" {
-		e := c.deleteWith(ctx, at, http.Header{"If-Match": {`"` + etag + `"`}})
-		if e == nil {
-			return nil
-		}
-		if e.Status != http.StatusPreconditionFailed {
-			return e
+		err := c.deleteWith(ctx, at, http.Header{"If-Match": {`"` + etag + `"`}})
+		if !hasStatus(err, http.StatusPreconditionFailed) {
+			return err
 		}
 		// If-Match always fails for a weak ETag, and some servers reject every conditional request, so compare the ETag
 		// here.
@@ -204,18 +202,15 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location, etag strin
 			return backend.StoreError(&storage.Error{Op: "delete", Name: at.Redacted(), Kind: storage.ErrMismatch})
 		}
 	}
-	if e := c.delete(ctx, at); e != nil {
-		return e
-	}
-	return nil
+	return c.delete(ctx, at)
 }
 
 // delete removes the resource at a URL, if it exists.
-func (c *Client) delete(ctx context.Context, at backend.Location) *errcode.Error {
+func (c *Client) delete(ctx context.Context, at backend.Location) error {
 	return c.deleteWith(ctx, at, nil)
 }
 
-func (c *Client) deleteWith(ctx context.Context, at backend.Location, conditions http.Header) *errcode.Error {
+func (c *Client) deleteWith(ctx context.Context, at backend.Location, conditions http.Header) error {
 	if e := upload.MayChange(ctx); e != nil {
 		return e
 	}
@@ -243,6 +238,11 @@ func refused(r *httpupload.Reply, action string) *upload.Failure {
 	}
 	f.Err.Message = "cannot " + action + ": " + f.Err.Message
 	return f
+}
+
+func hasStatus(err error, status int) bool {
+	e, ok := errors.AsType[*errcode.Error](err)
+	return ok && e.Status == status
 }
 
 func isMissing(e *errcode.Error) bool {

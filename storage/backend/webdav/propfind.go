@@ -126,11 +126,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 			if !strings.HasSuffix(path.Clean(requested)+"/", "/"+dir) && dir != "" {
 				return false, errcode.Errorf(errcode.ListFailed, "server redirected to a different folder")
 			}
-			err = addMember(requested, r, func(entry backend.Info) error {
-				isEntry = true
-				return add(entry)
-			})
-			return isEntry, err
+			return addMember(requested, r, add)
 		})
 		// Apache closes the connection if it cannot read a folder, but still returns the folder's own properties.
 		if dir != "" && resources <= 1 && errcode.Has(err, errcode.Reset) && c.isFolder(ctx, folder, folder.URL()) {
@@ -147,32 +143,33 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	}).List(ctx, opts)
 }
 
-// addMember passes a resource from a folder listing to add, unless it is the folder itself.
-func addMember(folder string, r *resource, add func(backend.Info) error) error {
+// addMember passes a resource from a folder listing to add, unless it is the folder itself. It reports whether
+// it called add.
+func addMember(folder string, r *resource, add func(backend.Info) error) (isEntry bool, _ error) {
 	info, e := r.info()
 	parent, name := r.split()
 	// Some servers ignore case, and report names as they are stored.
 	switch folder = path.Clean(folder); {
 	case len(r.Hrefs) != 1:
-		return errcode.Errorf(errcode.ListFailed, "server listed an entry with %d names", len(r.Hrefs))
+		return false, errcode.Errorf(errcode.ListFailed, "server listed an entry with %d names", len(r.Hrefs))
 	case strings.EqualFold(path.Join(parent, name), folder) && !strings.EqualFold(parent, folder), name == "":
 		if e != nil { // 507 indicates a truncated listing
-			return errcode.Errorf(errcode.ListFailed, "incomplete listing: %s", e.Message)
+			return false, errcode.Errorf(errcode.ListFailed, "incomplete listing: %s", e.Message)
 		}
 		if !info.Dir {
-			return errcode.Errorf(errcode.NotFolder, "URL refers to a file, not a folder")
+			return false, errcode.Errorf(errcode.NotFolder, "URL refers to a file, not a folder")
 		}
-		return nil
+		return false, nil
 	case !strings.EqualFold(parent, folder):
-		return errcode.Errorf(errcode.ListFailed, "server listed entries from a different folder; check that no proxy rewrites paths")
+		return false, errcode.Errorf(errcode.ListFailed, "server listed entries from a different folder; check that no proxy rewrites paths")
 	case e != nil:
 		failure := errcode.Errorf(errcode.ListFailed,
 			"server listed %q without properties: %s; check the entry on the server", name, e.Message)
 		if isMissing(e) { // if it was just removed, a new listing will omit it
 			failure.Err = walk.ErrChanged
 		}
-		return failure
+		return false, failure
 	}
 	info.Path = name
-	return add(info)
+	return true, add(info)
 }

@@ -55,42 +55,33 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 // If the folder's path on the server's disk is longer than about 175 bytes, Apache deletes only the probe and responds
 // with 207. A second DELETE succeeds. See TestRemoveFolderWithLongPath.
 func (c *Client) deleteWithProbe(ctx context.Context, folder backend.Location) error {
-	e := c.delete(ctx, folder)
-	if e != nil && e.Status == http.StatusMultiStatus {
-		if _, err := c.listsProbe(ctx, folder); err != nil { // a file may have arrived since the last listing
-			return err
-		}
-		e = c.delete(ctx, folder)
+	if err := c.delete(ctx, folder); !hasStatus(err, http.StatusMultiStatus) {
+		return err
 	}
-	if e != nil {
-		return e
+	if _, err := c.listsProbe(ctx, folder); err != nil { // a file may have arrived since the last listing
+		return err
 	}
-	return nil
+	return c.delete(ctx, folder)
 }
 
 // removeProbe removes the probe after a failure. A leftover probe would make the folder look non-empty to the next
 // attempt.
 func (c *Client) removeProbe(ctx context.Context, probe backend.Location) {
 	_ = retry.Do(ctx, retry.Soon(probeRetries, backend.IsBusy, rand.Float64), func() error { // the caller reports the original error
-		if e := c.delete(ctx, probe); e != nil {
-			return e
-		}
-		return nil
+		return c.delete(ctx, probe)
 	})
 }
 
 // listsProbe reports whether the folder's listing contains probeName. Any other entry is an error.
 func (c *Client) listsProbe(ctx context.Context, folder backend.Location) (listed bool, _ error) {
 	err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) (isEntry bool, err error) {
-		err = addMember(requested, r, func(info backend.Info) error {
+		return addMember(requested, r, func(info backend.Info) error {
 			if info.Path != probeName {
 				return errcode.Errorf(errcode.DestExists, "folder is not empty")
 			}
 			listed = true
-			isEntry = true
 			return nil
 		})
-		return isEntry, err
 	})
 	if err != nil {
 		return false, web.ListError(err)

@@ -325,12 +325,7 @@ func (c *uploadConn) renameOnce(from, to string, overwrite fileserver.Overwrite)
 }
 
 func (c *uploadConn) Remove(url string) error {
-	return repeatIfBusy(c.ctx, func() error {
-		if e := c.client.delete(c.ctx, c.locate(url)); e != nil {
-			return e
-		}
-		return nil
-	})
+	return repeatIfBusy(c.ctx, func() error { return c.client.delete(c.ctx, c.locate(url)) })
 }
 
 func (c *uploadConn) Explain(err error) *upload.Failure {
