@@ -69,7 +69,7 @@ func (s *Backend) As(a Account) (*Backend, error) {
 		cfg.refresh = a.Refresh
 	}
 	if a.Authorities != "" {
-		cfg.RootCAs, _ = network.WithAuthorities(cfg.RootCAs, a.Authorities) // if none is valid, verification fails later
+		cfg.RootCAs, _ = network.WithAuthorities(cfg.RootCAs, a.Authorities) // invalid certificates are skipped
 		cfg.authorities += "\n" + a.Authorities
 	}
 	cfg.proxy = cmp.Or(a.Proxy, cfg.proxy)
