@@ -19,7 +19,7 @@ var (
 func upgradeNotes(changelog string) string {
 	next := releasedHeading.Split(changelog, 2)[0]
 	_, notes, _ := strings.Cut(next, "\n### Upgrade notes\n")
-	notes, _, _ = strings.Cut(notes, "\n#")
+	notes, _, _ = strings.Cut(notes, "\n### ")
 	return notes
 }
 
@@ -71,6 +71,7 @@ func TestCompareSurfaces(t *testing.T) {
 		{"addition", []string{"flag --kept", "flag --new", "flag --old"}, "# comment\n", next, ""},
 		{"listed and named", reduced, "flag `--old`\n", next + notes, ""},
 		{"during a release", reduced, "flag `--old`\n", "# Changelog\n\n## 1.1.0\n" + notes, ""},
+		{"under a subheading", reduced, "flag `--old`\n", next + "\n### Upgrade notes\n\n#### Commands\n\n`--old`\n", ""},
 		{"not listed", reduced, "", next + notes, unlisted},
 		{"no name", reduced, "flag --old\n", next + notes, "without a name"},
 		{"no notes", reduced, "flag `--old`\n", next, unnamed},
