@@ -36,7 +36,7 @@ func (f *freshRegistry) Ask(ctx context.Context, request any) (any, error) {
 	return f.registry.Ask(ctx, request)
 }
 
-// refresh applies the changes that siblings have made, unless ctx is done first. Concurrent calls share the work.
+// refresh applies the changes that siblings made, unless ctx is done first. Concurrent calls are coalesced.
 func (f *freshRegistry) refresh(ctx context.Context) {
 	if !f.loaded.Load() {
 		return
@@ -66,7 +66,7 @@ func (f *freshRegistry) refresh(ctx context.Context) {
 	}
 }
 
-// takeChanges returns a message for each shard that has changed records.
+// takeChanges returns a message for each shard with changed records.
 func (f *freshRegistry) takeChanges() (changes []*message.RecordsChanged) {
 	f.mu.Lock()
 	keys := append(f.siblings.Changes(), f.postponed...)

@@ -433,7 +433,7 @@ func TestSuspendedCommandBlocksOnlyItsOwnJob(t *testing.T) {
 	first := wait(t, host)
 	second := wait(t, same)
 	if first.code != 0 || second.code != 0 {
-		t.Errorf("the commands have exited with %d and %d: %s%s", first.code, second.code, first.stderr, second.stderr)
+		t.Errorf("the commands exited with %d and %d: %s%s", first.code, second.code, first.stderr, second.stderr)
 	}
 	l.awaitQuiet()
 	l.has("a", "free", "free2")

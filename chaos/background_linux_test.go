@@ -79,7 +79,7 @@ func TestSubmissionWhileTheKeeperExits(t *testing.T) {
 
 func TestKeeperRepeatsNoRequest(t *testing.T) {
 	l := newLaptop(t)
-	// The first link works once. The second download is that of a command that outlasts the background work.
+	// The first link works once. The second download belongs to a command that outlasts the background job.
 	l.run("godwit get --detach --id once $URL/stream-once ./stream-once")
 	l.awaitHeld("stream-once")
 	guest := l.start("exec godwit get $URL/stream-guest ./stream-guest")

@@ -67,7 +67,7 @@ func IsSpareDataDir(dataDir string) bool {
 	return strings.HasPrefix(filepath.Base(dataDir), sparePrefix)
 }
 
-// keptSpare returns the spare folder that has replaced usual, or usual itself.
+// keptSpare returns the spare folder that replaced usual, or usual itself.
 func keptSpare(usual string) string {
 	if hasRecords(usual) {
 		return usual

@@ -113,9 +113,9 @@ func TestTransferWaitsForItsCommand(t *testing.T) {
 	}
 	first.end()
 
-	stranger := startCommand(t, dir, "stranger", nodetest.NewKeyedStore(t, nil).Endpoint)
+	other := startCommand(t, dir, "other", nodetest.NewKeyedStore(t, nil).Endpoint)
 	retry := &pb.RetryTransferRequest{Id: "a"}
-	if _, err := nodetest.Attached(stranger.Attachment).RetryTransfer(t.Context(), retry); err == nil || !strings.Contains(err.Error(), "different server") {
+	if _, err := nodetest.Attached(other.Attachment).RetryTransfer(t.Context(), retry); err == nil || !strings.Contains(err.Error(), "different server") {
 		t.Errorf("retry with the settings for another server: %v", err)
 	}
 	again := startCommand(t, dir, "new", store.Endpoint)

@@ -453,7 +453,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	if log, ok := records.(*recordlog.Log); ok && n.role.ofCommand() {
 		useReserve(n.cfg.DataDir, log)
 		log.Blocked = func() {
-			n.cfg.Logger.ErrorContext(ctx, "waiting for another godwit process that has locked the data folder; if it is suspended, resume or end it")
+			n.cfg.Logger.ErrorContext(ctx, "waiting for another godwit process to unlock the data folder; if it is suspended, resume or end it")
 		}
 	}
 	records = statestore.WithClient(records)

@@ -51,7 +51,7 @@ func (c command) until(t *testing.T, id string, done func(*pb.Transfer) bool) *p
 			return got
 		}
 	}
-	t.Fatalf("transfer %s has ended in another state", id)
+	t.Fatalf("transfer %s ended in another state", id)
 	return nil
 }
 

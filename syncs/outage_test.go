@@ -240,7 +240,7 @@ func TestWastefulSyncAfterAnInterruption(t *testing.T) {
 			w.wasted = 1 << 30
 			w.pass(10 * time.Minute)
 			if w.wastes != 2 {
-				t.Fatalf("%d runs have failed, want 2", w.wastes)
+				t.Fatalf("%d runs failed, want 2", w.wastes)
 			}
 			w.crash()
 			for _, ev := range c.events {
@@ -248,7 +248,7 @@ func TestWastefulSyncAfterAnInterruption(t *testing.T) {
 			}
 			w.pass(10 * time.Minute)
 			if tries := w.wastes > 2; tries != c.tries {
-				t.Errorf("%d runs have failed", w.wastes)
+				t.Errorf("%d runs failed", w.wastes)
 			}
 			w.batchErr = nil
 			w.pass(retryFor / 4)

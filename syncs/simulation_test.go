@@ -61,7 +61,7 @@ type simulation struct {
 type page struct {
 	copies, deletions, unstable int64
 	folderErr                   bool
-	// keptFiles and excludesListed are reasons for doubts.
+	// keptFiles and excludesListed cause warnings.
 	keptFiles      int64
 	excludesListed bool
 	// outdated counts the files that vanish.

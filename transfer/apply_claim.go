@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// This file lets downloads that share only a destination continue each other's work; see docs/adr/claims.md.
+// This file lets downloads that share only a destination resume each other's partial files; see docs/adr/claims.md.
 
 // UsesClaims reports whether the transfer takes the claim on its destination whenever it runs.
 func (s *State) UsesClaims() bool {

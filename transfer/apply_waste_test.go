@@ -26,7 +26,7 @@ func (r *longRetryRun) attempt(bytes int64, unsent bool, failure Event) time.Dur
 	return r.NotBefore.Sub(r.now)
 }
 
-// newSlowedRun returns a download that has used its regular retries, each of which transferred most of the file.
+// newSlowedRun returns a download after its regular retries, each of which transferred most of the file.
 func newSlowedRun(t *testing.T, retryFor time.Duration) *longRetryRun {
 	r := newLongRetryRun(t, retryFor)
 	r.Spec.Size = wastedSize

@@ -106,8 +106,8 @@ func TestChangedRequestKeepsOnlyItsOwnData(t *testing.T) {
 		"new user agent":               {nil, header("User-Agent", "curl"), true, 5},
 		"renewed for the same ID":      {nil, renew(renewed), true, 5},
 		"same command to a pipe":       {toPipe, repeated("http://a/f.iso?sig=old"), true, 0},
-		"mirror, to a pipe that has discarded its start": {func(s *State) { toPipe(s); s.Gen.Discarded = 4 }, url(mirror), true, 3},
-		"header that may be a key":                       {nil, header("X-Vendor", "3f9a1c7e5b2d4f60"), true, 5},
+		"mirror, to a pipe that discarded its start": {func(s *State) { toPipe(s); s.Gen.Discarded = 4 }, url(mirror), true, 3},
+		"header that may be a key":                   {nil, header("X-Vendor", "3f9a1c7e5b2d4f60"), true, 5},
 
 		"other part":                             {nil, url(otherPart), false, 0},
 		"other part with a checksum to a pipe":   {func(s *State) { withChecksum(s); toPipe(s) }, url(otherPart), false, 0},

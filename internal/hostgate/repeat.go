@@ -103,8 +103,8 @@ func (p *Pass) MayResend() bool {
 	return p.welcomesRepeats(time.Now())
 }
 
-// reserveRepeat reports whether a request that has waited so long for its response is late and may be repeated, and if
-// so pays for that. It acquires the lock.
+// reserveRepeat reports whether a request is late after the given wait and may be repeated. If so, it charges the
+// repeat to the budget. It acquires the lock.
 func (p *Pass) reserveRepeat(ctx context.Context, waited time.Duration) bool {
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()

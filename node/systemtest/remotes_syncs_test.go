@@ -64,7 +64,7 @@ func TestSyncKeepsItsIndexAtAnotherEndpoint(t *testing.T) {
 	}
 	nodetest.Must(p.c.AcknowledgeSync(p.ctx, "s", 0))(p)
 	if run = p.rerun("s"); run.GetStatus() != pb.Sync_COMPLETED || run.GetCounts().GetDeleted() != 1 {
-		t.Errorf("the run after the acknowledgment has ended as %v", run)
+		t.Errorf("the run after the acknowledgment ended as %v", run)
 	}
 	for name, want := range map[string]string{"same": "content", "other": "content", "missing": "content", "removed": "", "foreign": "content"} {
 		if got := string(next.Objects()["data/ml/to/"+name]); got != want {

@@ -23,7 +23,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// A server that has answered 20 requests at once answers the next one after 20 s.
+// The server answers 20 requests immediately, and the next one after 20 s.
 func TestLateResponses(t *testing.T) {
 	toLogin := func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/login", http.StatusFound) }
 	alreadyUsed := func(w http.ResponseWriter, _ *http.Request) {

@@ -33,7 +33,7 @@ func (s *Spec) CopiesFolders(found *Findings) bool {
 	return found.FoldersDiffer || s.RemoveSourceDirs || (s.EmptyDirs != nil && *s.EmptyDirs)
 }
 
-// IsFolder reports whether e is no file, but records that the sync copied an empty folder. That allows --delete to
+// IsFolder reports whether e records an empty folder that the sync copied, not a file. That allows --delete to
 // remove the folder later.
 func (e *Entry) IsFolder() bool {
 	return e.Outcome == Ignored && e.Synced == nil && strings.HasSuffix(e.Path, "/")

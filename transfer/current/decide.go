@@ -296,7 +296,7 @@ func decideByID(r Request, f Facts) Decision {
 	case r.HasEffects:
 		return another
 	}
-	// A job may be submitted while its source is down, and submitting it again is no error either.
+	// A job may be submitted while its source is down, and submitting it again is not an error either.
 	isResubmitted := r.Named && r.Detached && !r.Upload && !r.Move
 	switch {
 	case f.Result == NotAsked:

@@ -46,8 +46,8 @@ func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submis
 }
 
 // ForSource returns the Submission to use when deciding whether a job may move a source file. If the clock was not set
-// at submission, it assumes the latest possible time, since a file that is moved is not lost. The destination gets no
-// such benefit of the doubt: a file there is replaced or deleted only if it is known to be older.
+// at submission, it assumes the latest possible time, since a file that is moved is not lost. This does not apply to
+// the destination: a file there is replaced or deleted only if it is known to be older.
 func (o Submission) ForSource(now time.Time, gaps clock.Gaps) Submission {
 	if clock.WasUnset(o.Time, now) {
 		o.Time = o.Time.Round(0).Add(gaps.Missed(o.Time, o.Time, now))

@@ -35,7 +35,7 @@ func TestStatusNamesTheFailureOfAList(t *testing.T) {
 	}
 }
 
-// Measuring a speed takes up to a second, which is wasted on a transfer that has received nothing.
+// Measuring a speed takes up to a second, which is wasted on a transfer without any data.
 func TestStatusMeasuresOnlyTransfersThatHaveBegun(t *testing.T) {
 	asked := make(chan struct{}, 100)
 	answer := make(chan struct{})

@@ -93,7 +93,7 @@ func CheckRequest(next http.Handler) http.Handler {
 	})
 }
 
-// ReadBody reads and decodes the body of a call that has passed [CheckRequest] and [Guard.Authorize]. A large request
+// ReadBody reads and decodes the body of a call that passed [CheckRequest] and [Guard.Authorize]. A large request
 // counts against the budget until next returns.
 //
 // The protocol handler would copy the body, and cannot report decoding errors in the API's format. So next receives

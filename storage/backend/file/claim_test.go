@@ -46,7 +46,7 @@ func (f claimFolder) take(token string) (backend.Claim, time.Duration) {
 	return claim, time.Since(start)
 }
 
-// begin starts a download that has stored one part.
+// begin starts a download and stores one part.
 func (f claimFolder) begin(token string) (backend.Claim, backend.Upload) {
 	claim, _ := f.take(token)
 	claim.Replace(token, claimedContent)

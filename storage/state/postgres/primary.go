@@ -26,7 +26,7 @@ import (
 //  3. Nodes are connected to it.
 //  4. It is the current server, or that server after a restart.
 //
-// A newer timeline is no criterion, because a standby may be promoted while the primary still serves the cluster. If two
+// The rank ignores the timeline, because a standby may be promoted while the primary still serves the cluster. If two
 // servers share the best rank, the connection fails and names both. The current server's address is tried first, and
 // usually meets all criteria, so that the others need no login.
 //

@@ -34,7 +34,7 @@ func awaitRecord(t *testing.T, standby *postgrestest.Server, s *Store, key strin
 	await(t, standby, s.query("SELECT 1 FROM {schema}.godwit_records WHERE key = '"+key+"'").sql)
 }
 
-// running returns a store that has created the record "before", and has a connection in each lane.
+// running returns a store with the record "before" and a connection in each lane.
 func running(t *testing.T, url string) *Store {
 	t.Helper()
 	s := open(t, url)

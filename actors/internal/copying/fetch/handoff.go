@@ -85,7 +85,7 @@ func (f *fetcher) startHandoff() {
 	})
 }
 
-// isPending reports whether the worker has yet to reach the offset of h, which may be nil.
+// isPending reports whether the worker is still before the offset of h, which may be nil.
 func (h *handoff) isPending() bool { return h != nil && !h.taken }
 
 // take waits for the response. It returns nil if none was requested or the request failed.

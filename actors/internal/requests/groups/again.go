@@ -17,7 +17,7 @@ import (
 const attemptWait = 20 * time.Second
 
 // RecreateCompletion is like CreateCompletion, but replaces a finished group. A task cannot run without its group, so
-// one that has failed gets an extra attempt first, and the call fails with state.conflict unless that succeeds.
+// a failed task gets an extra attempt first, and the call fails with state.conflict unless that succeeds.
 func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
 	return s.recreateCompletion(ctx, completion.State{Spec: spec})
 }

@@ -273,7 +273,7 @@ func (c *ensuring) specFor(d current.Decision) *request.Spec {
 	return spec
 }
 
-// replaceableETag identifies the examined file for [request.Spec.ReplaceETag]. A chmod is no reason to keep a file.
+// replaceableETag identifies the examined file for [request.Spec.ReplaceETag]. A chmod does not prevent replacement.
 func (c *ensuring) replaceableETag() string {
 	if c.spec.Destination.Scheme().IsLocal() {
 		return backend.WithoutChangeTime(c.there.ETag)

@@ -55,7 +55,7 @@ func (c *Clock) Read() (time.Time, clock.Gaps) {
 }
 
 // Watch calls jumped after each jump of the wall clock and each change of network, until ctx is done. Reconnecting to
-// the same network is no change.
+// the same network does not count as a change.
 func (c *Clock) Watch(ctx context.Context, jumped func(clock.Jumped)) {
 	var known []netip.Prefix
 	isNew := func(network netip.Prefix) bool { return !slices.Contains(known, network) }

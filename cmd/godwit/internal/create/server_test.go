@@ -34,7 +34,7 @@ func TestLoginBecomesAHeader(t *testing.T) {
 		"default, name":  {server{netrc: netrc}, "https://d@other/p", "", "https://other/p", "Basic ZDo="},
 		"default, FTP":   {server{netrc: netrc}, "ftp://other/p", "", "ftp://other/p", "bASIc ZDpk"},
 		"default, FTPS":  {server{netrc: netrc}, "ftps://other/p", "", "ftps://other/p", "bASIc ZDpk"},
-		"stranger":       {server{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
+		"default, HTTP":  {server{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
 	} {
 		for _, r := range []route{downloads, uploads} {
 			c := parse(t, cpCmd)

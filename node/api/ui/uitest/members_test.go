@@ -107,7 +107,7 @@ func TestGroupCountsAMemberThatWasRetriedSingly(t *testing.T) {
 	p.wantControls("tbody .act")
 }
 
-// The retry of a group that has missed its policy takes all members.
+// The retry of a group that missed its policy takes all members.
 func TestRetryOfAStrictGroup(t *testing.T) {
 	t.Parallel()
 	site, publish, _ := lateOrigin(t)
