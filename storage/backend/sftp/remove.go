@@ -31,7 +31,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 		return err
 	})
 	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	case isRefusal(err) && errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
 		return changeError(err, "failed to remove file"+causeText(err))
