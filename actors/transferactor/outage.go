@@ -3,7 +3,7 @@ package transferactor
 import (
 	"cmp"
 	"context"
-	"net/http"
+	"net/http" //nolint:depguard // only for constants; no request is made here
 	"slices"
 	"strings"
 	"time"

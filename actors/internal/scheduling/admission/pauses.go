@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
-	"net/http"
+	"net/http" //nolint:depguard // only for constants; no request is made here
 	"time"
 
 	"godwit/transfer/request"
