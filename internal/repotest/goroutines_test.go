@@ -16,7 +16,6 @@ var unsupervised = map[string]string{
 	"storage/state/recordlog/queue.go submit":         "after a panic the index of all records may be wrong; only a restart rebuilds it",
 	"storage/state/recordlog/compact.go compactIfDue": "the same",
 	"storage/state/probe/probe.go probeRecords":       "it checks the state store before any transfer runs",
-	"storage/state/probe/records.go cleanup":          "it checks the state store before any transfer runs",
 	"storage/state/probe/records.go race":             "it checks the state store before any transfer runs",
 	"node/background/handover/node.go Do":             "it only cancels a request, in the program that has made it",
 	"node/background/relay/relay.go Serve":            "a relay runs no work, and its program replaces a relay that has ended",
