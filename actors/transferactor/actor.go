@@ -127,6 +127,7 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 	}
 	t.observe(ctx, ev, &before, storedBytes)
 	t.queueEffects(effects)
+	t.queueDiscard(&before.Gen)
 	if t.reporting.spans.Follow(t.stored.rec, &before, &t.state) {
 		t.Queue(transfer.Persist{}) // persist the trace IDs before any bytes are transferred
 	}
@@ -152,6 +153,8 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 		}
 	case transfer.Claim:
 		t.takeClaim(ctx, e)
+	case discardClaimed:
+		t.discardClaimed(ctx, e)
 	case transfer.CheckSource:
 		t.checkSource(ctx)
 	case transfer.CheckDestination:
@@ -219,7 +222,7 @@ func (t *transferActor) OnResult(ctx actor.Context, msg any) {
 		}
 	case *runStopped:
 		t.state.OnWire += msg.run.TakeOnWire()
-	case *claimReleased:
+	case *claimChanged:
 	case *recordRemoved:
 		t.onRemoved(ctx, msg)
 	case *tick:

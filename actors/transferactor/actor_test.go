@@ -85,7 +85,7 @@ func (s *shard) Receive(ctx actor.Context) {
 }
 
 // run runs a download of two parts for a minute of virtual time, and returns the log.
-func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) []string {
+func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec, changes ...func(*Config)) []string {
 	t.Helper()
 	var log bytes.Buffer
 	logger := slog.New(slog.NewTextHandler(&log, nil))
@@ -109,6 +109,9 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 		Links:       admission.NewLinks(),
 	}}
 	parent.cfg.LeaseIsLate = m.tick
+	for _, change := range changes {
+		change(parent.cfg)
+	}
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return parent }))
 	<-time.After(time.Minute)
 	synctest.Wait()

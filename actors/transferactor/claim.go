@@ -30,8 +30,12 @@ type destinationClaim struct {
 	held backend.Claim
 }
 
-// claimReleased is the result of releaseClaim.
-type claimReleased struct{}
+type (
+	// discardClaimed is the effect that removes the partial file with this token, if the claim names it.
+	discardClaimed struct{ token string }
+	// claimChanged is the result of releaseClaim and discardClaimed.
+	claimChanged struct{}
+)
 
 // release ends the claim. If completed is set, the partial file of an earlier download is of no more use.
 func (d *destinationClaim) release(completed bool) {
@@ -45,6 +49,17 @@ func (d *destinationClaim) release(completed bool) {
 	}
 	d.held.Release()
 	d.held = nil
+}
+
+func (d *destinationClaim) discard(token string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.held == nil {
+		return
+	}
+	if named, _ := d.held.Partial(); named == token {
+		d.held.Replace("", content.Claim{})
+	}
 }
 
 func (d *destinationClaim) isHeld() bool {
@@ -61,7 +76,22 @@ func (t *transferActor) releaseClaim(ctx actor.Context) {
 	completed := t.state.Phase == transfer.PhaseCompleted
 	t.Await(ctx, func(context.Context) any {
 		t.claim.release(completed)
-		return &claimReleased{}
+		return &claimChanged{}
+	})
+}
+
+// queueDiscard removes a partial file that the last event has discarded, ahead of all other effects. Once the claim is
+// released or the process killed, another job could resume the file without noticing what was wrong with it.
+func (t *transferActor) queueDiscard(before *transfer.Generation) {
+	if t.state.Traits.Claims && slices.Contains(t.state.Garbage, before.Upload) {
+		t.Pending = slices.Insert(t.Pending, 0, any(discardClaimed{before.Token}))
+	}
+}
+
+func (t *transferActor) discardClaimed(ctx actor.Context, e discardClaimed) {
+	t.Await(ctx, func(context.Context) any {
+		t.claim.discard(e.token)
+		return &claimChanged{}
 	})
 }
 

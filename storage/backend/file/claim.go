@@ -218,6 +218,12 @@ func (c *heldClaim) partial() (id string, isOwn bool) {
 	return id, c.note.Token != "" && isOwnOrMissing(id) && isOwnOrMissing(journalName(id))
 }
 
+// isTakenOver reports whether a download on another machine took the claim while this process was suspended.
+func (c *heldClaim) isTakenOver() bool {
+	owner := readNote(c.file).Owner
+	return owner != "" && owner != c.note.Owner
+}
+
 // Partial implements [backend.Claim].
 func (c *heldClaim) Partial() (string, content.Claim) { return c.note.Token, c.note.Content }
 
@@ -244,6 +250,9 @@ func (c *heldClaim) Adopt(token string) (backend.Upload, bool) {
 
 // Replace implements [backend.Claim].
 func (c *heldClaim) Replace(token string, with content.Claim) {
+	if c.isTakenOver() {
+		return
+	}
 	if id, isOwn := c.partial(); isOwn {
 		_ = c.p.removeUpload(id) // state fsck finds what remains
 	}
@@ -258,10 +267,7 @@ func (c *heldClaim) Release() {
 	defer c.p.Close()
 	defer c.file.Close()
 	name := claimName(c.p.base)
-	if !c.p.refersTo(name, c.info) {
-		return
-	}
-	if owner := readNote(c.file).Owner; owner != "" && owner != c.note.Owner { // taken over while this process was suspended
+	if !c.p.refersTo(name, c.info) || c.isTakenOver() {
 		return
 	}
 	if info, err := c.p.lstat(partialName(c.p.base, c.note.Token)); info == nil && err == nil {

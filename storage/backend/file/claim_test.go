@@ -207,6 +207,20 @@ func TestClaimOfALiveOwnerIsKept(t *testing.T) {
 	}
 }
 
+func TestFormerOwnerLeavesTheClaimAlone(t *testing.T) {
+	inClaimFolder(t, func(f claimFolder) {
+		first, _ := f.begin("first")
+		f.editNote(func(n *claimNote) { n.Owner = "another" })
+		first.Replace("", content.Claim{})
+		first.Release()
+		f.editNote(func(n *claimNote) {
+			if n.Owner != "another" || n.Token != "first" {
+				f.Errorf("the note is %+v", n)
+			}
+		})
+	})
+}
+
 func TestClaimReportsTheDeliveredFile(t *testing.T) {
 	for _, published := range []bool{true, false} {
 		inClaimFolder(t, func(f claimFolder) {
