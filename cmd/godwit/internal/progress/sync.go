@@ -26,7 +26,7 @@ type Sync struct {
 	first        *pb.SyncProgress
 	last         time.Time
 	drawn        bool
-	// reason is that of the previous state.
+	// reason is that of the last state shown.
 	reason string
 }
 
@@ -49,19 +49,21 @@ func (s *Sync) observe(p *pb.SyncProgress, now time.Time) {
 // Show displays the latest state.
 func (s *Sync) Show(m *pb.Sync, now time.Time) {
 	s.observe(m.GetProgress(), now)
-	// No update follows while a run waits for files to stop changing, so that state must not be skipped.
-	beginsWait := m.GetCounts().GetUnstable() > 0 && m.GetReason() != "" && m.GetReason() != s.reason
-	s.reason = m.GetReason()
+	// No update follows while a run waits, so that state must not be skipped.
+	hasNewReason := m.GetReason() != "" && m.GetReason() != s.reason
+	beginsWait := hasNewReason && (s.reason == "" || m.GetCounts().GetUnstable() > 0)
 	switch passed := now.Sub(s.last); {
 	case s.width > 0 && (beginsWait || passed >= BarInterval):
 		line := []rune(s.line(m))
 		fmt.Fprintf(s.w, "\r%s\x1b[K", string(line[:min(len(line), s.width-1)]))
-		s.last = now
 		s.drawn = true
 	case s.width == 0 && (beginsWait || passed >= LineInterval):
 		fmt.Fprintln(s.w, s.line(m))
-		s.last = now
+	default:
+		return
 	}
+	s.last = now
+	s.reason = m.GetReason()
 }
 
 // Close removes the line from a terminal.
