@@ -277,7 +277,7 @@ func TestStalledWorkIsJoined(t *testing.T) {
 		l := newLaptop(t)
 		s := l.startUnsteadyServers()
 		l.write("more/file")
-		l.stall(s, "godwit sync $SITE/1/ out/", false)
+		l.stall(s, "godwit sync $SITE/1/ out/ --retries 1 --retry-for 1d", false)
 		l.run("godwit sync more/ out/")
 		s.away.Store(false)
 		l.wantDump(s, "1")

@@ -130,7 +130,7 @@ func setUp(env *testscript.Env, size int64) error {
 	}
 	env.Defer(origin.Close)
 	env.Values[originKey{}] = origin
-	env.Values[heldKey{}] = make(chan struct{})
+	env.Values[heldKey{}] = new(chan struct{})
 	env.Values[serversKey{}] = map[string]*background{}
 	startSink(env)
 	files, err := sftptest.Start(env.WorkDir, nil)
@@ -225,14 +225,14 @@ func runManual(ts *testscript.TestScript, neg bool, args []string) {
 //
 //	origin rate SIZE        bytes per second for each connection
 //	origin stall OFFSET     serve all but the part that holds this byte
-//	origin hold OFFSET      the same until origin release, once per script
-//	origin release
+//	origin release          continue the responses that stall, and stall no more
 //	origin reset            forget what was served
 //	origin well             no faults from now on
 //	origin status N         respond with status N
 //	origin served SIZE      wait until SIZE bytes were served
 func commandOrigin(ts *testscript.TestScript, neg bool, args []string) {
 	origin := ts.Value(originKey{}).(*webtest.Origin)
+	held := ts.Value(heldKey{}).(*chan struct{})
 	size := func() int64 {
 		n, err := config.ParseByteSize(args[1])
 		ts.Check(err)
@@ -246,15 +246,12 @@ func commandOrigin(ts *testscript.TestScript, neg bool, args []string) {
 	case args[0] == "rate":
 		origin.Set(func(b *webtest.Behavior) { *b = webtest.Behavior{Rate: size()} })
 	case args[0] == "stall":
+		*held = make(chan struct{})
 		origin.Set(func(b *webtest.Behavior) {
-			*b = webtest.Behavior{StallAt: size(), StallTimes: webtest.Always}
-		})
-	case args[0] == "hold":
-		origin.Set(func(b *webtest.Behavior) {
-			*b = webtest.Behavior{StallAt: size(), StallTimes: webtest.Always, StallUntil: ts.Value(heldKey{}).(chan struct{})}
+			*b = webtest.Behavior{StallAt: size(), StallTimes: webtest.Always, StallUntil: *held}
 		})
 	case args[0] == "release":
-		close(ts.Value(heldKey{}).(chan struct{}))
+		close(*held)
 	case args[0] == "reset":
 		origin.ResetLedger()
 	case args[0] == "status":
