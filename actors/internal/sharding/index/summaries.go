@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math"
 	"sync/atomic"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/record"
@@ -70,8 +72,8 @@ type Summaries struct {
 	overNetwork bool
 	// writing is a lock that makes Flush wait for a write in progress.
 	writing chan struct{}
-	// hasOwn is set for each shard that is known to store its summaries in a dedicated record instead of a shared page.
-	hasOwn [record.Shards]atomic.Bool
+	// own has a hash of each shard's dedicated record as this node last read or wrote it, or 0 if there was none.
+	own [record.Shards]atomic.Uint64
 }
 
 // NewSummaries returns the summary store for an index. index may be nil for read-only use.
@@ -123,8 +125,24 @@ func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, list
 // readOwn returns the encrypted summaries from a shard's dedicated record, or nil if there are none.
 func (x *Summaries) readOwn(ctx context.Context, shard int) []byte {
 	sealed := x.store.ReadEnded(ctx, record.EndedShardKey(shard))[uint32(shard)]
-	x.hasOwn[shard].Store(sealed != nil)
+	x.noteOwn(shard, sealed)
 	return sealed
+}
+
+// noteOwn remembers the content of a shard's dedicated record, and reports whether it differs from the last one.
+func (x *Summaries) noteOwn(shard int, sealed []byte) (differs bool) {
+	var hash uint64
+	if sealed != nil {
+		hash = xxhash.Sum64(sealed)
+	}
+	return x.own[shard].Swap(hash) != hash
+}
+
+// isRewritten reports whether another process on the data folder has written a shard's summaries since this one last
+// looked. Commands that run together would otherwise all write nearly the same ones, and read each other's.
+func (x *Summaries) isRewritten(ctx context.Context, shard int) bool {
+	known := x.own[shard].Load()
+	return !x.overNetwork && x.readOwn(ctx, shard) != nil && x.own[shard].Load() != known
 }
 
 // open decrypts a shard's summaries. It returns nil on error.
@@ -182,7 +200,9 @@ func (x *Summaries) write(ctx context.Context, due threshold) {
 	}
 	var err error
 	for page := 0; page < record.Shards/record.PageShards && err == nil && ctx.Err() == nil; page++ {
-		err = x.writePage(page, x.index.takeChanged(page, due), update)
+		changed := x.index.takeChanged(page, due)
+		maps.DeleteFunc(changed, func(shard int, _ []Summary) bool { return x.isRewritten(ctx, shard) })
+		err = x.writePage(page, changed, update)
 	}
 	if err = cmp.Or(writes.Wait(), err); err != nil && ctx.Err() == nil {
 		x.store.Logger.WarnContext(ctx, "failed to write summaries of finished transfers; the next startup will be slower", slog.Any("error", err))
@@ -204,7 +224,7 @@ func (x *Summaries) writePage(page int, changed map[int][]Summary, update func(k
 			sealed = nil
 		}
 		shared[uint32(n)] = sealed
-		if hadOwn := x.hasOwn[n].Swap(own != nil); hadOwn || own != nil {
+		if x.noteOwn(n, own) || own != nil {
 			update(record.EndedShardKey(n), map[uint32][]byte{uint32(n): own})
 		}
 	}

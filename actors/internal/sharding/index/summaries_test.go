@@ -143,6 +143,20 @@ func TestShardOutgrowsPage(t *testing.T) {
 	wantIn(record.EndedPageKey(0))
 }
 
+func TestCommandsDoNotRepeatEachOthersSummaries(t *testing.T) {
+	store := actorstest.Records()
+	flush := func(x *Summaries, count int) (stored int) {
+		listed := fillShard(x.index, 0, count, 0)
+		x.Flush(t.Context())
+		return len(NewSummaries(store, nil, false).Read(t.Context(), []int{0})(0, listed).Ended)
+	}
+	second := NewSummaries(store, NewIndex(nil), false)
+	got := []int{flush(NewSummaries(store, NewIndex(nil), false), 10), flush(second, 11), flush(second, 20)}
+	if want := []int{10, 10, 20}; !slices.Equal(got, want) {
+		t.Errorf("the store had %v summaries, want %v", got, want)
+	}
+}
+
 func FuzzDecompressSummaries(f *testing.F) {
 	f.Add(compressed(f, maxOwnBytes, summaryOf(endedEntry("a", transfer.PhaseFailed), "v")))
 	f.Add(compressed(f, maxOwnBytes, summaryOf(endedEntry("a", transfer.PhaseQueued), "v")))
