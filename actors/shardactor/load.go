@@ -91,6 +91,9 @@ func (s *shard) onLoadPermit(ctx actor.Context, msg *load) {
 const parallelReads = 4
 
 func (s *shard) readEntries(ctx context.Context, ids []string) []listed {
+	if len(ids) == 1 { // the usual case on a data folder; a new goroutine would first have to grow its stack
+		return []listed{s.readEntry(ctx, ids[0])}
+	}
 	out := make([]listed, len(ids))
 	var reads errgroup.Group
 	for first := range min(parallelReads, len(ids)) {
@@ -136,7 +139,7 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	l.held = !l.ours && s.cfg.Holds(rec)
 	l.mayResume = !l.held && s.cfg.MayResume(state)
 	l.entry.HasPermit = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < permitGrace
-	if s.cfg.HasOtherOwner(ctx, rec) {
+	if s.cfg.HasOtherOwner(ctx, rec.Envelope, state) {
 		l.owner = new(s.cfg.Claims.Writer(rec.Envelope))
 		l.held = false
 	}

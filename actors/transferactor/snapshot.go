@@ -87,7 +87,7 @@ func (t *transferActor) Load(ctx actor.Context) {
 		return &recordLoaded{
 			rec:            rec,
 			state:          state,
-			ownedElsewhere: t.cfg.HasOtherOwner(c, rec),
+			ownedElsewhere: t.cfg.HasOtherOwner(c, rec.Envelope, state),
 			died:           t.cfg.ownerDied(c, rec),
 			reason:         t.cfg.takeoverOf(c, rec.Envelope, state, acquiredAt),
 		}

@@ -142,15 +142,10 @@ func (t *transferActor) countTakeover(ev transfer.Event) {
 
 // HasOtherOwner reports whether a transfer still belongs to another owner. Finished transfers need no owner until they
 // are modified. Nor do those that a sibling has paused: they run in the process that resumes them, with its settings.
-func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
-	writer := c.Claims.Writer(rec.Envelope)
-	if writer == ownership.Nobody {
-		return false
-	}
-	state := rec.State()
-	rests := state.Phase.Terminal() || (state.IsStopped() && c.isSiblingCommand(rec.Envelope))
+func (c *Config) HasOtherOwner(ctx context.Context, written *recordpb.Envelope, state *transfer.State) bool {
+	rests := state.Phase.Terminal() || (state.IsStopped() && c.isSiblingCommand(written))
 	needsOwner := !rests || !state.Dormant()
-	return needsOwner && !c.Claims.MayTake(ctx, writer)
+	return needsOwner && !c.Claims.MayTake(ctx, c.Claims.Writer(written))
 }
 
 // isSiblingCommand reports whether a record was written by another command on the same data folder.
