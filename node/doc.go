@@ -3,6 +3,6 @@
 // It opens the stores and HTTP client described by a [config.Config], starts the actor system and
 // serves the API. It also holds the key that encrypts secrets. It contains no transfer logic.
 //
-// A [Node] listens on a network address. [Attach] lets several CLI commands share one node when no
-// service is running. [Doctor] checks a configuration without starting a node.
+// A [Node] listens on a network address. [Attach] runs one inside a command or program.
+// [Doctor] checks a configuration without starting a node.
 package node

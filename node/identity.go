@@ -70,15 +70,15 @@ func (id *identity) hash(spec *request.Spec) string {
 // Matches implements ends.Identity. A library is responsible for all jobs on its servers, even if its settings have
 // changed.
 func (id *identity) Matches(spec *request.Spec) bool {
-	if id.library || spec.Settings.Identity == "" {
+	if id.library || spec.CredentialsHash == "" {
 		return !id.isForOtherServer(spec)
 	}
-	return spec.Settings.Identity == id.hash(spec)
+	return spec.CredentialsHash == id.hash(spec)
 }
 
 // Backends implements ends.Identity.
 func (id *identity) Backends(spec *request.Spec) *backend.Resolver {
-	boundToServer := id.library || spec.Settings.Identity != ""
+	boundToServer := id.library || spec.CredentialsHash != ""
 	if boundToServer && id.isForOtherServer(spec) {
 		return id.nobody
 	}
@@ -86,7 +86,7 @@ func (id *identity) Backends(spec *request.Spec) *backend.Resolver {
 }
 
 func (id *identity) isForOtherServer(spec *request.Spec) bool {
-	if spec.Site == "" || spec.Settings.Identity == id.hash(spec) {
+	if spec.Site == "" || spec.CredentialsHash == id.hash(spec) {
 		return false
 	}
 	return place.IsOtherSite(spec.Site, actors.Stores{Backends: id.own}.SiteOf(spec))
@@ -94,13 +94,13 @@ func (id *identity) isForOtherServer(spec *request.Spec) bool {
 
 // Create implements [api.Engine].
 func (id *identity) Create(ctx context.Context, spec request.Spec, start bool) (*record.View, bool, error) {
-	spec.Settings.Identity = id.hash(&spec)
+	spec.CredentialsHash = id.hash(&spec)
 	return id.Engine.Create(ctx, spec, start)
 }
 
 // Replace implements [api.Engine].
 func (id *identity) Replace(ctx context.Context, spec request.Spec, start bool) (*record.View, error) {
-	spec.Settings.Identity = id.hash(&spec)
+	spec.CredentialsHash = id.hash(&spec)
 	return id.Engine.Replace(ctx, spec, start)
 }
 
@@ -109,7 +109,7 @@ func (id *identity) Command(ctx context.Context, transferID string, ev transfer.
 	switch ev.(type) {
 	case transfer.Start, transfer.Resume, transfer.Retry, transfer.Purge:
 		there, err := id.Get(ctx, transferID)
-		if err != nil || there.State.Spec.Settings.Identity == "" || !id.isForOtherServer(&there.State.Spec) {
+		if err != nil || there.State.Spec.CredentialsHash == "" || !id.isForOtherServer(&there.State.Spec) {
 			break
 		}
 		if _, deletes := ev.(transfer.Purge); !deletes || there.State.HasLeftovers() {

@@ -175,7 +175,7 @@ func (m *machine) repeatsUntilStable() bool {
 // that created them.
 func sameSettings(a, b *plan.Spec) bool {
 	x := *a
-	x.Template.Settings = b.Template.Settings
+	x.Template.CredentialsHash = b.Template.CredentialsHash
 	x.Template.RetryFor = b.Template.RetryFor // a command may be repeated with or without --detach
 	x.Template.SourceMount = b.Template.SourceMount
 	x.Template.DestinationMount = b.Template.DestinationMount

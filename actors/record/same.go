@@ -49,7 +49,7 @@ func Difference(a, b *request.Spec) string {
 		there.Server().Network.FTPProxy = a.Server().Network.FTPProxy
 		there.Server().Network.SFTPProxy = a.Server().Network.SFTPProxy
 	}
-	there.Settings = a.Settings
+	there.CredentialsHash = a.CredentialsHash
 	there.TotalRateKey = a.TotalRateKey
 	here := *a
 	here.Outgoing, there.Outgoing = upgrade.MatchUpload(a.Outgoing, b.Outgoing)

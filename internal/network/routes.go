@@ -32,7 +32,6 @@ func New(config Config) (*Routes, error) {
 	if e := Check(config.Network); e != nil {
 		return nil, e
 	}
-	config.proxyLogins = nil // a new command tries its password even if another command's was just rejected
 	return &Routes{config: config.withDefaults(), routes: make(map[routeKey]*Route)}, nil
 }
 

@@ -15,9 +15,8 @@ import (
 // guard. It must not block. Its errors are of type *errcode.Error.
 type Driver func(at Location, guard Guard) (Backend, error)
 
-// Resolver finds the backend for a location. A service has one Resolver. A node that is shared by
-// several commands has one Resolver for each command, with that command's settings. The zero value
-// has no backends. After the last call to Register, a Resolver is safe for concurrent use.
+// Resolver finds the backend for a location. The zero value has no backends. After the last call to Register, a
+// Resolver is safe for concurrent use.
 type Resolver struct {
 	// Rules returns an error for a URL that users are not allowed to access. If Rules is nil, all URLs are allowed.
 	Rules func(url string) *errcode.Error

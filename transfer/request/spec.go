@@ -91,9 +91,9 @@ type Spec struct {
 	// SourceUUID and DestinationUUID identify the file systems of a local source and destination.
 	SourceUUID      string `record:"source_uuid"`
 	DestinationUUID string `record:"destination_uuid"`
-	// Settings is a hash of the settings of the command that created the transfer. It is zero if the transfer was created on a
-	// server.
-	Settings Fingerprint `record:",inline"`
+	// CredentialsHash is a hash of the settings that selected the credentials of the command that created the transfer. It
+	// is "" if the transfer needs none, or was created on a server.
+	CredentialsHash string `record:"identity_settings"`
 	// SHA256 is the expected SHA-256 digest in lowercase hex, or "".
 	SHA256 string `record:"sha256"`
 	// Declared holds the expected checksums in algorithms other than SHA-256.
@@ -407,13 +407,6 @@ type Notification struct {
 
 // DefaultRetries is the default number of retries.
 const DefaultRetries = 10
-
-// Fingerprint holds hashes of a command's settings.
-type Fingerprint struct {
-	// Local is a hash of the general settings, and Identity is a hash of the credential settings.
-	Local    string `record:"local_settings"`
-	Identity string `record:"identity_settings"`
-}
 
 // ShortName returns the file name that identifies the transfer in messages.
 func (s *Spec) ShortName() string {

@@ -13,8 +13,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Environment holds the store settings found in a process's environment variables. A command sends it to the node it
-// attaches to.
+// Environment holds the store settings found in a process's environment variables.
 type Environment struct {
 	// Settings holds the validated settings. If they could not be determined, Problem holds the error message.
 	Settings Settings

@@ -76,7 +76,7 @@ func (a *App) Stream(produce func(write func(line string) error) error) error {
 }
 
 func (a *App) stream(produce func(*lineBuffer) error) error {
-	// Catch SIGPIPE so that it does not kill the process, which may be hosting a node that other commands are using.
+	// Catch SIGPIPE so that the command can stop its node and exit with 0.
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
 	defer signal.Stop(broken)
