@@ -21,9 +21,9 @@ const (
 
 // recordCrashes makes the runtime copy its report of a fatal error into the data dir, so that a
 // crash can be distinguished from a kill. It returns the incarnation that crashed last, or "". The
-// caller must hold its seat until it has called stopRecordingCrashes.
+// caller must hold its lock until it has called stopRecordingCrashes.
 func (n *Node) recordCrashes(incarnation string) (crashed string) {
-	current := filepath.Join(n.role.seat.folder, crashFile)
+	current := filepath.Join(n.role.own.folder, crashFile)
 	last := filepath.Join(n.cfg.DataDir, lastCrashFile)
 	var err error
 	if crashedIncarnation(current) != "" {
@@ -48,7 +48,7 @@ func setCrashOutput(path, incarnation string) error {
 
 // stopRecordingCrashes undoes recordCrashes.
 func (n *Node) stopRecordingCrashes() {
-	err := errors.Join(debug.SetCrashOutput(nil, debug.CrashOptions{}), os.Remove(filepath.Join(n.role.seat.folder, crashFile)))
+	err := errors.Join(debug.SetCrashOutput(nil, debug.CrashOptions{}), os.Remove(filepath.Join(n.role.own.folder, crashFile)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		n.cfg.Logger.Debug("failed to remove crash log", slog.Any("error", err))
 	}

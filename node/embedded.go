@@ -93,13 +93,13 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 	if cfg.MemoryBudget != 0 { // an explicit budget overrides the memory limit check
 		full.Memory = config.Memory{Machine: full.Memory.Available()}
 	}
-	if err := createDataDir(filepath.Join(full.DataDir, seatsFolder)); err != nil {
+	if err := createDataDir(filepath.Join(full.DataDir, nodesFolder)); err != nil {
 		return nil, err
 	}
 	if !cfg.Library {
 		full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit becomes actors.Config.MaxFiles
 	}
-	own, err := takeSeat(full.DataDir, &cfg)
+	own, err := lockNodeFolder(full.DataDir, &cfg)
 	if _, isConfig := errors.AsType[*config.Error](err); isConfig || errors.Is(err, ErrInUse) {
 		return nil, err
 	} else if err != nil {
@@ -110,7 +110,7 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 	if err != nil {
 		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot create socket; choose a folder with a shorter path or on another file system", Err: err}, own.Close())
 	}
-	n, err := newNode(full, role{foreground: true, library: cfg.Library, embed: cfg, seat: own, lock: own, listener: listener})
+	n, err := newNode(full, role{foreground: true, library: cfg.Library, embed: cfg, own: own, lock: own, listener: listener})
 	if err != nil {
 		return nil, errors.Join(err, listener.Close(), own.Close())
 	}
@@ -124,7 +124,7 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 func runEmbedded(ctx context.Context, n *Node) (*Attachment, error) {
 	// Ignore the cancellation of ctx, because the node must keep running after this call returns, until Close stops it.
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	a := &Attachment{engine: n.engine, name: n.cfg.Name, socket: n.role.seat.holder.Socket, closed: make(chan struct{}), stop: stop}
+	a := &Attachment{engine: n.engine, name: n.cfg.Name, socket: n.role.own.holder.Socket, closed: make(chan struct{}), stop: stop}
 	transport := SocketTransport(func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "unix", a.socket) })
 	a.client = &http.Client{Transport: &inProcess{Transport: transport, handler: n.server.Handler, ended: a.closed}}
 	go func() {
@@ -156,20 +156,20 @@ func clearSpool(folder, dataDir string) error {
 	}
 	for _, entry := range entries {
 		// Partial spool files start with a dot; complete ones do not.
-		if strings.HasPrefix(entry.Name(), ".") && !mayBeInUse(entry.Name(), takenSeats(dataDir)) {
+		if strings.HasPrefix(entry.Name(), ".") && !mayBeInUse(entry.Name(), lockedFolders(dataDir)) {
 			err = errors.Join(err, os.Remove(filepath.Join(folder, entry.Name())))
 		}
 	}
 	return err
 }
 
-// mayBeInUse reports whether one of the seats, which include that of this process, may be writing a partial spool file.
-func mayBeInUse(name string, seats []string) bool {
+// mayBeInUse reports whether a node in one of the folders, which include this node's, may be writing a partial spool file.
+func mayBeInUse(name string, folders []string) bool {
 	_, tag, isTagged := strings.Cut(name, spoolTagPrefix)
 	if !isTagged {
-		return len(seats) > 1
+		return len(folders) > 1
 	}
-	return slices.ContainsFunc(seats, func(seat string) bool { return strings.HasPrefix(tag, readHolder(seat).Incarnation) })
+	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(tag, readHolder(folder).Incarnation) })
 }
 
 // HTTPClient returns a client that sends requests for [AttachedURL] to the node.

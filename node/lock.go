@@ -59,9 +59,9 @@ func IsLocked(path string) bool {
 	return err == nil && !free
 }
 
-// lockAll takes the first seat and keeps `serve` away from a data folder. It fails with [ErrInUse] if any node is alive.
+// lockAll locks the first node folder and keeps `serve` away from a data folder. It fails with [ErrInUse] if any node is alive.
 func lockAll(dir string) (io.Closer, error) {
-	if len(takenSeats(dir)) > 0 {
+	if len(lockedFolders(dir)) > 0 {
 		return nil, ErrInUse
 	}
 	var held locks

@@ -135,9 +135,9 @@ type role struct {
 	foreground bool
 	// library is set if the node is embedded in another program; see [EmbedConfig.Library].
 	library bool
-	// embed and seat are set if foreground is.
+	// embed and own are set if foreground is.
 	embed EmbedConfig
-	seat  *seat
+	own   *folderLock
 	// lock is the data folder lock. It is released last, so that the next process does not start before all state is saved.
 	lock io.Closer
 }
@@ -254,7 +254,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			filepath.Join(n.cfg.DataDir, socketFile), filepath.Join(n.cfg.DataDir, lastCrashFile),
 			filepath.Join(n.cfg.DataDir, lastSeenFile), filepath.Join(n.cfg.DataDir, lastSeenDraft), filepath.Join(n.cfg.DataDir, formerFile),
 			filepath.Join(n.cfg.DataDir, checkpointsName), filepath.Join(n.cfg.DataDir, BackgroundFolder),
-			filepath.Join(n.cfg.DataDir, seatsFolder), filepath.Join(n.cfg.DataDir, socketFile+siblingSuffix),
+			filepath.Join(n.cfg.DataDir, nodesFolder), filepath.Join(n.cfg.DataDir, socketFile+siblingSuffix),
 			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File, n.cfg.AuditLog,
 		},
 	}
@@ -519,7 +519,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		if n.siblings, err = n.joinSiblings(records.(*recordlog.Log)); err != nil {
 			return nil, &config.Error{Key: "data-dir", Message: "cannot share folder with other commands", Err: err}
 		}
-		cfg.Incarnation = n.role.seat.holder.Incarnation
+		cfg.Incarnation = n.role.own.holder.Incarnation
 		cfg.SpoolTag = spoolTagPrefix + cfg.Incarnation
 		cfg.Siblings = n.siblings
 		cfg.OnSelfChanged = n.siblings.became

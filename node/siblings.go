@@ -25,7 +25,7 @@ const mountsPoll = 200 * time.Millisecond
 type siblings struct {
 	*sharedLocks
 	*recordlog.Log
-	seat   *seat
+	own    *folderLock
 	client *peers.Client
 	server *peers.Server
 	// waiting is [EmbedConfig.Waiting], or nil. told ensures that it is called once.
@@ -37,7 +37,7 @@ type siblings struct {
 
 // joinSiblings lets the node of a command or program reach its siblings, and serves their requests.
 func (n *Node) joinSiblings(log *recordlog.Log) (*siblings, error) {
-	own := n.role.seat
+	own := n.role.own
 	locks, err := openSharedLocks(n.cfg.DataDir)
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func (n *Node) joinSiblings(log *recordlog.Log) (*siblings, error) {
 	}
 	log.TrackChanges()
 	n.gates.ShareWith(locks)
-	s := &siblings{sharedLocks: locks, Log: log, seat: own, waiting: n.role.embed.Waiting}
+	s := &siblings{sharedLocks: locks, Log: log, own: own, waiting: n.role.embed.Waiting}
 	s.client = peers.NewClient(own.name, nil, func(ctx context.Context, addr string) (net.Conn, error) {
 		name, _, _ := net.SplitHostPort(addr)
 		return s.holderOf(name).dial(ctx, siblingSuffix)
@@ -65,16 +65,16 @@ func (n *Node) joinSiblings(log *recordlog.Log) (*siblings, error) {
 
 // became announces a new incarnation, which the node has if a service or an older version has revoked its lease.
 func (s *siblings) became(self actors.Self) {
-	if self.Incarnation != s.seat.holder.Incarnation {
-		s.seat.holder.Incarnation = self.Incarnation
-		s.seat.announce()
+	if self.Incarnation != s.own.holder.Incarnation {
+		s.own.holder.Incarnation = self.Incarnation
+		s.own.announce()
 		s.server.SetIncarnation(self.Incarnation)
 	}
 }
 
 // Runs implements [actors.Siblings].
 func (s *siblings) Runs(name, incarnation string) (runs, known bool) {
-	folder := seatFolder(s.seat.dataDir, name)
+	folder := folderOfNode(s.own.dataDir, name)
 	if folder == "" || !isTaken(folder) {
 		return false, folder != ""
 	}
@@ -104,11 +104,11 @@ func (s *siblings) Call(ctx context.Context, to actors.Member, kind string, body
 
 // HasOtherMounts implements [actors.Siblings].
 func (s *siblings) HasOtherMounts(name string) bool {
-	if name == s.seat.name || !IsEmbedded(name) {
+	if name == s.own.name || !IsEmbedded(name) {
 		return false
 	}
 	theirs := s.holderOf(name).Mounts
-	return theirs != "" && theirs != s.seat.holder.Mounts
+	return theirs != "" && theirs != s.own.holder.Mounts
 }
 
 // WaitFor implements [actors.Siblings].
@@ -117,7 +117,7 @@ func (s *siblings) WaitFor(ctx context.Context, name string) error {
 	return retry.Sleep(ctx, mountsPoll)
 }
 
-func (s *siblings) holderOf(name string) holder { return readHolder(seatFolder(s.seat.dataDir, name)) }
+func (s *siblings) holderOf(name string) holder { return readHolder(folderOfNode(s.own.dataDir, name)) }
 
 // tell shows the user why a request waits. The format gets the process ID and machine of the named node.
 func (s *siblings) tell(name, format string) {

@@ -32,7 +32,7 @@ type sharedLocks struct {
 }
 
 func openSharedLocks(dataDir string) (*sharedLocks, error) {
-	f, err := os.OpenFile(filepath.Join(dataDir, seatsFolder, "locks"), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(filepath.Join(dataDir, nodesFolder, "locks"), os.O_RDWR|os.O_CREATE, 0o600)
 	return &sharedLocks{file: f}, err
 }
 

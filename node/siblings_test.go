@@ -282,7 +282,7 @@ func TestCommandsShareStatedLimits(t *testing.T) {
 	}
 }
 
-// A process that holds its seat but does not answer is suspended.
+// A process that holds its lock but does not answer is suspended.
 func TestSuspendedCommandKeepsItsTransferAndBlocksNoOther(t *testing.T) {
 	t.Parallel()
 	server := newHeldServer(t)

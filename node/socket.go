@@ -18,14 +18,14 @@ import (
 // on BSD and 108 on Linux, including the NUL.
 const maxSocketPath = 103
 
-// socketPath returns the socket path for a seat. The socket is in the seat's folder or, if that path is too
+// socketPath returns the socket path for a node folder. The socket is in that folder or, if that path is too
 // long, in a private temporary folder.
-func socketPath(seat string) (string, error) {
-	path := filepath.Join(seat, socketFile)
+func socketPath(nodeFolder string) (string, error) {
+	path := filepath.Join(nodeFolder, socketFile)
 	if len(path+siblingSuffix) <= maxSocketPath {
 		return path, nil
 	}
-	sum := sha256.Sum256([]byte(seat))
+	sum := sha256.Sum256([]byte(nodeFolder))
 	folder := filepath.Join(os.TempDir(), fmt.Sprintf("godwit-%d-%x", os.Getuid(), sum[:8]))
 	path = filepath.Join(folder, socketFile)
 	if len(path+siblingSuffix) > maxSocketPath {
