@@ -277,9 +277,12 @@ func TestStalledWorkIsJoined(t *testing.T) {
 		l := newLaptop(t)
 		s := l.startUnsteadyServers()
 		l.write("more/file")
-		l.stall(s, "godwit sync $SITE/1/ out/ --retries 1 --retry-for 1d", false)
+		const first = "godwit sync $SITE/1/ out/ --retries 1 --retry-for 1d"
+		l.stall(s, first, false)
 		l.run("godwit sync more/ out/")
+		l.says(l.run("godwit status"), "503")
 		s.away.Store(false)
+		l.run(first + " --detach") // its next attempt could be a minute away
 		l.wantDump(s, "1")
 		l.has("out/file")
 		l.reads("ended", "COMPLETED\n")
