@@ -79,6 +79,10 @@ type Request struct {
 	// Listed indicates that the file came from a folder listing. Index pages may round sizes, so the size in the
 	// server's ETag is then also used to tell whether the file is stored compressed; see KnownSize.
 	Listed bool
+	// Unversioned indicates that the caller does not need the file's version, and either checks for changes itself or
+	// can ignore them. A small file of KnownSize bytes on an FTP server is then read without a lookup before and after,
+	// and always from its start.
+	Unversioned bool
 }
 
 // Location returns a Location with the request's URL, headers and network settings.

@@ -25,6 +25,8 @@ type File struct {
 	// KeepUnopened prevents the file from being opened if it is on an SFTP server that may delete files once they are
 	// read. Attempts to read such a file fail with [backend.ErrDeclined].
 	KeepUnopened bool
+	// Unversioned is [backend.Request.Unversioned].
+	Unversioned bool
 
 	backend backend.Backend
 	at      backend.Location
@@ -110,6 +112,7 @@ func (f *File) copyTo(ctx context.Context, w io.Writer, expected []content.Check
 	req := f.at.Request()
 	req.Whole = f.at.Scheme().OverHTTP()
 	req.KnownSize = f.version.Size
+	req.Unversioned = f.Unversioned
 	if f.at.Scheme().HasBuckets() && f.version.ETag != "" {
 		req.Validator.ETag = `"` + f.version.ETag + `"`
 	}

@@ -427,6 +427,7 @@ func (c *Copied) compare(ctx context.Context, f File, now *content.Version) erro
 		return errChanged()
 	}
 	both := filecompare.Comparison{Need: evidence.Proof, Source: f.comparable(*now)}
+	both.Source.Unversioned = true // checkUnchanged follows
 	switch {
 	case c.HasCRC64:
 		both.Copy = c.recorded()

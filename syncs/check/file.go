@@ -65,7 +65,10 @@ func (c *checker) judge(ctx context.Context, it *filework.Item, e *plan.Entry) (
 func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *filetree.Expected) (plan.ComparisonResult, error) {
 	openSource := func(ctx context.Context) (*filetree.File, error) { return open(ctx, it, file) }
 	openCopy := func(ctx context.Context) (*filetree.File, error) {
-		return c.destination.OpenListed(ctx, file.Path, file.Replaced.Size)
+		req := c.destination.Request(file.Path, false)
+		req.KnownSize = file.Replaced.Size
+		req.Unversioned = true // only its content matters
+		return c.destination.OpenRequest(ctx, req)
 	}
 	comparison := filecompare.Comparison{
 		Need:   evidence.Likely,
@@ -154,6 +157,8 @@ func checkReadable(ctx context.Context, tree *filetree.Tree, path string, size i
 		req.Length = 1
 	default: // the FTP connection is lost unless the file is read to the end
 		req.Offset = size - 1
+		req.KnownSize = size
+		req.Unversioned = true
 	}
 	resp, err := tree.Backend.Open(ctx, req)
 	if err != nil {

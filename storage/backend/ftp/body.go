@@ -37,8 +37,7 @@ type body struct {
 	ended bool
 	// from is the offset of the first byte, and at is the offset of the next byte.
 	from, at int64
-	// expected is the size of the file, taken from the reply to SIZE or, failing that, from the
-	// reply to RETR.
+	// expected is the size of the file according to the caller, the reply to SIZE or the reply to RETR.
 	expected int64
 }
 
@@ -75,9 +74,15 @@ func (b *body) describe() (info fileserver.File, refusal, err error) {
 
 // begin starts downloading the range in req, or the whole file if restart is false.
 func (b *body) begin(req backend.Request, restart bool) (*backend.Response, error) {
-	info, refusal, err := b.describe()
-	if err != nil {
-		return nil, err
+	info := fileserver.UnknownFile
+	var refusal, err error
+	isSmall := req.KnownSize > 0 && req.KnownSize <= backend.SmallFile
+	findsPath := b.conn.quirks.takesPaths.Load() || !strings.Contains(b.path, "/")
+	skipsLookup := req.Unversioned && isSmall && findsPath
+	if !skipsLookup {
+		if info, refusal, err = b.describe(); err != nil {
+			return nil, err
+		}
 	}
 	// If the server rejects SIZE and MDTM for a file whose size it reported earlier, the file was removed. Otherwise
 	// try RETR anyway, because some servers reply 550 to SIZE even for files that can be downloaded.
@@ -108,8 +113,12 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 		}
 		return nil, err
 	}
-	b.expected = info.Size
-	if info.Size <= 0 {
+	switch {
+	case skipsLookup:
+		b.expected = req.KnownSize
+	case info.Size > 0:
+		b.expected = info.Size
+	default:
 		b.expected = b.data.accepted.announced()
 	}
 	return r, nil

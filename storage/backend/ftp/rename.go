@@ -21,6 +21,9 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	if err != nil {
 		return err
 	}
+	if backend.IsAside(to) && c.hasNoSize(ctx, to) { // no folder has such a name
+		return c.replaceFile(ctx, from, to)
+	}
 	switch there, err := c.statFile(ctx, to); {
 	case errcode.IsMissing(err):
 		if err := c.checkNoFolder(ctx, to, path.Base(target.Path)); err != nil {
@@ -34,6 +37,14 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 		return fileserver.Exists()
 	}
 	return c.replaceFile(ctx, from, to)
+}
+
+// hasNoSize reports whether SIZE says that there is no such file. Some servers also say that about a folder.
+func (c *Client) hasNoSize(ctx context.Context, at backend.Location) bool {
+	return saysMissing(c.withPath(ctx, at, func(on *conn, name string) error {
+		_, err := on.optional("SIZE", name)
+		return err
+	}))
 }
 
 // checkNoFolder fails with dest.exists if at is a folder or a symlink to one. Some servers report both as missing, and

@@ -2,6 +2,7 @@ package ftp_test
 
 import (
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"sync"
@@ -162,5 +163,53 @@ func TestUploadReplacesAClosedIdleConnection(t *testing.T) {
 	s.Cut()
 	if _, f := s.client.Send(t.Context(), u, 0, upload.Progress{Confirmed: func(int64, time.Time) {}}); f != nil || s.Stored.Load() != u.Size {
 		t.Errorf("stored %d of %d bytes: %+v", s.Stored.Load(), u.Size, f)
+	}
+}
+
+func TestUnversionedReadSendsNoLookup(t *testing.T) {
+	s := newSite(t)
+	write(t, s.file("f"), []byte("content"))
+	commands := s.record(t, nil)
+	at := backend.At("ftp://" + s.Addr + "/f")
+	at.Headers = s.all().Headers
+	for knownSize, want := range map[int64]string{
+		0:                     "SIZE MDTM EPSV RETR SIZE MDTM",
+		backend.SmallFile + 1: "SIZE MDTM EPSV RETR SIZE MDTM",
+		5:                     "EPSV RETR",
+		7:                     "EPSV RETR",
+		9:                     "EPSV RETR EPSV REST RETR", // a short file may be a truncated transfer
+	} {
+		req := at.Request()
+		req.KnownSize = knownSize
+		req.Unversioned = true
+		r, err := s.client.Open(t.Context(), req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, err := io.ReadAll(r.Body)
+		_ = r.Body.Close()
+		if got := commands(); got != want || string(body) != "content" || err != nil {
+			t.Errorf("known size %d: sent %s and got %q, %v; want %s", knownSize, got, body, err, want)
+		}
+	}
+}
+
+func TestSettingAsideNeedsOneLookup(t *testing.T) {
+	const aside = "f.godwit-0123abcd.moving"
+	for size, want := range map[string]string{
+		"550 No such file": "SIZE RNFR RNTO",
+		"213 5":            "SIZE SIZE MDTM",
+	} {
+		s := newSite(t)
+		write(t, s.file("f"), []byte("content"))
+		commands := s.record(t, map[string]string{"SIZE": size})
+		from := backend.At("ftp://" + s.Addr + "/f")
+		from.Headers = s.all().Headers
+		to := backend.At("ftp://" + s.Addr + "/" + aside)
+		to.Headers = from.Headers
+		err := s.client.Rename(t.Context(), from, to)
+		if got := commands(); got != want || errcode.Has(err, errcode.DestExists) != (size == "213 5") {
+			t.Errorf("%s: sent %s and got %v, want %s", size, got, err, want)
+		}
 	}
 }
