@@ -40,8 +40,12 @@ func (p *Pass) StreamConns() int {
 // IsAlone reports whether the request was the only one of its login when it was admitted.
 func (p *Pass) IsAlone() bool { return p.connsAtStart <= 1 }
 
-// AllowStreams sets how many streams the request's host accepts at once, or 0 if each request needs a connection.
+// AllowStreams sets how many streams or multiplexed requests the request's host accepts at once, or 0 if each request
+// needs a connection. p may be nil.
 func (p *Pass) AllowStreams(n int) {
+	if p == nil {
+		return
+	}
 	g := p.gate
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()

@@ -240,6 +240,10 @@ func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Du
 	if !s.sharesSessions() {
 		backend.NoteUnshared(ctx, to.network.SFTPMode == place.SFTPMailbox)
 	}
+	isSmall := u == useRead || u == useWrite
+	if isSmall && s.ordered && s.sharesSessions() {
+		pass.AllowStreams(hostlimit.ServerStreams) // so that the scheduler starts more small transfers
+	}
 	if u != useAlone && u != useRepeat {
 		return s, nil
 	}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/faulttest"
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
@@ -241,6 +242,19 @@ func TestFilesThatStartTogetherReadTheClockOnce(t *testing.T) {
 			d.t.Errorf("%d files were created, want 1", created.Load())
 		}
 	})
+}
+
+func TestOnlySharedSessionsAllowMoreTransfers(t *testing.T) {
+	for openSSH, want := range map[bool]int{false: 1, true: 4} {
+		withDistant(t, openSSH, func(d *distant) {
+			name := d.put("f%d", 1)[0]
+			gates := hostgate.New()
+			d.succeed(d.get(gates.Context(d.t.Context(), hostgate.Call{Host: "host"}), name, len(name), []byte(name)))
+			if got := gates.StreamsPerConnection("host"); got != want {
+				d.t.Errorf("OpenSSH %v: %d transfers count as one connection, want %d", openSSH, got, want)
+			}
+		})
+	}
 }
 
 func TestCostOfListing(t *testing.T) {
