@@ -291,6 +291,12 @@ type Guarded interface {
 	Permits(ctx context.Context, use Access, at Location) error
 }
 
+// SessionSharer is a Backend whose requests for small files may share a session.
+type SessionSharer interface {
+	// HasSharedSession reports whether such a session is open, so that many requests can start without a login.
+	HasSharedSession(at Location) bool
+}
+
 // FolderRemover is a Backend that removes empty folders, or their markers in a bucket.
 type FolderRemover interface {
 	// RemoveFolder removes an empty folder, and fails for anything else.

@@ -116,28 +116,44 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 			p.Left = marker.redacted()
 		}
 	}()
-	found, err := isMarker(ctx, views[0])
+	found, err := findMarker(ctx, views)
 	if !found && isTemporary(err) {
 		return probeResult{written: true, err: err}
 	}
-	found = found || isAnyMarker(ctx, views[1:], views[0].At)
 	return probeResult{written: true, found: found, refused: !found && err != nil && !isMissing(err)}
 }
 
-// isAnyMarker reports whether one of the files is a marker. It ignores errors: the paths are guesses, and a server may
-// return any error for a wrong one.
-func isAnyMarker(ctx context.Context, views []File, server backend.Location) bool {
-	var found atomic.Bool
+// findMarker reports whether one of the files is a marker, and returns the error for the first file. The other paths
+// are guesses, and a server may return any error for a wrong one.
+func findMarker(ctx context.Context, views []File) (bool, error) {
+	server := views[0].At
 	limit := cmp.Or(server.Connections, maxLookups)
-	if server.Scheme().SSH { // a failed open needs a session to itself, and a login takes longer than all paths
+	sharer, isSFTP := views[0].Backend.(backend.SessionSharer)
+	shares := isSFTP && sharer.HasSharedSession(server)
+	if isSFTP && !shares { // a login takes longer than all paths
 		limit = 1
 	}
-	panics.ForEach(ctx, limit, views, func(_ int, view File) {
-		if is, _ := isMarker(ctx, view); is {
+	var found, failed atomic.Bool
+	var first error
+	panics.ForEach(ctx, limit, views, func(i int, view File) {
+		if found.Load() || failed.Load() {
+			return
+		}
+		if i > 0 && shares { // unlike a lookup, a failed open needs a session to itself
+			if _, err := view.Backend.Stat(ctx, view.At); isMissing(err) {
+				return
+			}
+		}
+		is, err := isMarker(ctx, view)
+		if is {
 			found.Store(true)
 		}
+		if i == 0 {
+			first = err
+			failed.Store(isTemporary(err))
+		}
 	})
-	return found.Load()
+	return found.Load(), first
 }
 
 // Warn adds the location of any marker file that could not be removed to e, which is a move's warning or error. Both p

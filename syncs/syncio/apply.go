@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
@@ -17,6 +18,10 @@ func (s *Syncer) Apply(ctx context.Context, entries []plan.Entry, hooks Hooks) e
 	pending := func(e *plan.Entry) bool { return e.Action != plan.NoAction && e.Action != plan.Delete }
 	if len(entries) > 0 && !s.rules.Outbox { // after a crash, an outbox may deliver the files in flight again
 		s.pool.PrepareUploads(ctx, len(entries), entries[0].Path)
+	}
+	// Removals follow copies with the same login, and each client tries a password once before it uses it widely.
+	if !slices.ContainsFunc(entries, func(e plan.Entry) bool { return pending(&e) && !e.IsRemoving() }) {
+		s.pool.LoggedIn.Store(true)
 	}
 	if s.pool.PrepareDownloads(len(entries)) {
 		defer s.source.prefetchFolderModes(ctx, entries, s.destination)()

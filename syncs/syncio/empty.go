@@ -28,6 +28,9 @@ func (f *Folders) Copy(ctx context.Context, copied iter.Seq[string]) []plan.Fold
 	}
 	prune := copied != nil
 	want := f.lister.listFolders(ctx, f.source.Tree, nil)
+	if len(want.folderErrs) == 0 {
+		f.copied = want.folders
+	}
 	if len(want.folders) == 0 && !prune { // a move already removed the source
 		return want.folderErrs
 	}

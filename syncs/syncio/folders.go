@@ -30,6 +30,8 @@ type Folders struct {
 	guard  Guard
 	// concurrency is how many folders on a server are removed at a time.
 	concurrency int
+	// copied holds the source folders that [Folders.Copy] found, or nil.
+	copied map[string]bool
 }
 
 // Folders returns the [Folders] that updates folders at the end of the run.

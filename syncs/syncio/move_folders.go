@@ -135,6 +135,9 @@ func foldersAbove(paths iter.Seq[string]) map[string]bool {
 
 // listSource returns the source folders that can be listed. It fails only if the server stays busy.
 func (f *Folders) listSource(ctx context.Context) (map[string]bool, error) {
+	if f.copied != nil {
+		return f.copied, nil
+	}
 	return retry.Get(ctx, f.whileBusy("", f.Waiting), func() (map[string]bool, error) {
 		tree := f.lister.listFolders(ctx, f.source.Tree, nil)
 		for _, failed := range tree.folderErrs {

@@ -176,14 +176,15 @@ func (c *Client) removeAnyVersion(ctx context.Context, at backend.Location) erro
 // removeFile implements RemoveVersion once the call has been authorized. It first checks that the target is a file,
 // because DELETE on a folder is recursive.
 func (c *Client) removeFile(ctx context.Context, at backend.Location, etag string) error {
-	info, e := c.describe(ctx, at)
-	switch {
-	case isMissing(e):
-		return nil
-	case e != nil:
-		return e
-	case info.Dir:
-		return backend.IsFolder()
+	if etag == "" || !backend.IsAside(at) { // a move has just looked up the file that it set aside
+		switch info, e := c.describe(ctx, at); {
+		case isMissing(e):
+			return nil
+		case e != nil:
+			return e
+		case info.Dir:
+			return backend.IsFolder()
+		}
 	}
 	if etag != "" {
 		err := c.deleteWith(ctx, at, http.Header{"If-Match": {`"` + etag + `"`}})

@@ -75,7 +75,7 @@ func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
 // first file on its own.
 func (p *Pool) PrepareDownloads(files int) bool {
 	source := p.Trees[0]
-	server, ok := source.Backend.(interface{ HasSharedSession(backend.Location) bool })
+	server, ok := source.Backend.(backend.SessionSharer)
 	if !ok || files <= filesPerConnection || !p.mayPack() || !server.HasSharedSession(source.Root) {
 		return false
 	}
