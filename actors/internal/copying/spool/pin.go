@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -163,6 +164,9 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 	req.Length = 1
 	resp, err := store.Open(ctx, req)
 	if err == nil {
+		if place.SchemeOf(source).OverNetwork() { // closing an unread body would close its connection
+			_, _ = io.CopyN(io.Discard, resp.Body, 1)
+		}
 		_ = resp.Body.Close()
 		return send.PinOf(resp.File), nil
 	}

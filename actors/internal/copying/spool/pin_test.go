@@ -1,12 +1,15 @@
 package spool
 
 import (
+	"context"
+	"io"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/oklog/ulid/v2"
 
+	"godwit/storage/backend"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -32,5 +35,22 @@ func TestSpooledContentExpires(t *testing.T) {
 		if err := checkAge(spec, now); (err != nil) != tc.refused {
 			t.Errorf("checkAge(%s) = %v, want an error: %t", tc.source, err, tc.refused)
 		}
+	}
+}
+
+// oneByteStore serves body for every file.
+type oneByteStore struct {
+	backend.PartWriter
+	body io.Reader
+}
+
+func (s oneByteStore) Open(context.Context, backend.Request) (*backend.Response, error) {
+	return &backend.Response{Body: io.NopCloser(s.body)}, nil
+}
+
+func TestPinLeavesNoUnreadBody(t *testing.T) {
+	body := strings.NewReader("x")
+	if _, err := pin(t.Context(), oneByteStore{body: body}, "s3://bucket/key", "source"); err != nil || body.Len() > 0 {
+		t.Errorf("%d bytes are unread, so the connection cannot be reused; error: %v", body.Len(), err)
 	}
 }
