@@ -8,7 +8,7 @@ import "time"
 // bandwidth.
 const (
 	// burstLogins is the duration of a burst, as a multiple of the time a login takes.
-	burstLogins = 5
+	burstLogins = 10
 	// burstSessions is the maximum number of sessions per connection during a burst; OpenSSH allows ten by default.
 	// Small files may use burstShared of them, leaving the rest for large files.
 	burstSessions = 8

@@ -34,7 +34,13 @@ func TestLongWorkGetsMoreConnections(t *testing.T) {
 		for range 3 {
 			d.succeed(each(names, d.getSmall)...)
 		}
-		time.Sleep(50 * rtt)
+		time.Sleep(35 * rtt)
+		d.succeed(each(names, d.getSmall)...)
+		d.succeed(each(names, d.getSmall)...)
+		if n := d.Logins.Load(); n != 1 {
+			d.t.Errorf("%d logins during the burst", n)
+		}
+		time.Sleep(65 * rtt)
 		for range 3 {
 			d.succeed(each(names[:100], d.getSmall)...) // the sessions of the burst would be enough
 		}
