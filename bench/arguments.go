@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 )
 
 // argumentRows returns the benchmarks of commands with many arguments, and of check.
@@ -25,7 +24,7 @@ func argumentRows() []row {
 		removal("rm-local", "on disk", 2000, local, synced(plainRm)),
 		removal("rm-s3", "in a distant bucket", 100, distantBucket(versity), s5cmdRm),
 		removal("rm-sftp", "on a distant SFTP server", 20, sftpDistant, godwitRmList),
-		removal("rm-ftp", "on a distant FTP server", 20, distantCommands(pureFTPd), godwitRmList),
+		removal("rm-ftp", "on a distant FTP server", 20, ftpDistant, godwitRmList),
 		removal("rm-webdav", "on a distant WebDAV server", 20, webdavDistant, godwitRmList),
 		{
 			name:  "cp-folders",
@@ -127,20 +126,5 @@ func emptied(open opener) opener {
 			return nil
 		}
 		return to, nil
-	}
-}
-
-// distantCommands adds latency to the control connections of an FTP server.
-func distantCommands(open opener) opener {
-	return func(ctx context.Context, s *stage, folder string) (*site, error) {
-		server, err := open(ctx, s, folder)
-		if err != nil {
-			return nil, err
-		}
-		if server.relay, err = s.distant(ctx, strings.Trim(strings.TrimPrefix(server.url, "ftp:"), "/")); err != nil {
-			return nil, err
-		}
-		server.url = "ftp://" + server.relay.addr() + "/"
-		return server, nil
 	}
 }

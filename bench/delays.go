@@ -48,7 +48,7 @@ const pythonWait = `
 import datetime, os, pathlib, sys, time, godwit
 server, url, source, path, result = sys.argv[1:]
 client = godwit.Client(server)
-done = client.wait(client.download(url, "file://" + path, limit_rate=os.path.getsize(source) // 3)["id"])
+done = client.wait(client.download(url, "file://" + path, limit_rate=max(os.path.getsize(source) // 3, 1024))["id"])
 pathlib.Path(result).write_text(str(time.time() - datetime.datetime.fromisoformat(done["finishTime"]).timestamp()))
 `
 
