@@ -26,11 +26,13 @@ type Outage struct {
 	// InFlight is the value of [Run.InFlight] when progress was last made. It is needed because every attempt at a
 	// large file reports the same bytes again.
 	InFlight int64 `record:"outage_in_flight"`
-	// Wasted is the number of bytes that failed runs transferred, and Wasteful is the result of [errcode.IsWasteful] on
+	// Wasted is the number of bytes that failed runs transferred, and Wasteful is the result of [errcode.IsWasteful] for
 	// the last of them. SlowedUntil is the time of the next attempt after [errcode.SlowDown], and otherwise zero.
+	// Slowdowns counts those steps.
 	Wasted      int64     `record:"outage_wasted"`
 	Wasteful    bool      `record:"outage_wasteful"`
 	SlowedUntil time.Time `record:"outage_slowed_until"`
+	Slowdowns   int       `record:"outage_slowdowns"`
 }
 
 // retryPolicy returns the retry policy for the active run after its quick retries are exhausted.
@@ -57,7 +59,13 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 		return false
 	}
 	since := clock.Earliest(m.Outage.Since, m.Now.UTC())
-	streak := errcode.Streak{Failures: request.DefaultRetries, Since: since, Err: err, Wasteful: m.countWaste()}
+	streak := errcode.Streak{
+		Failures:  request.DefaultRetries,
+		Since:     since,
+		Err:       err,
+		Wasteful:  m.countWaste(),
+		Slowdowns: m.Outage.Slowdowns,
+	}
 	step, delay := m.retryPolicy().Next(streak, m.Now, m.Random)
 	if step == errcode.GiveUp {
 		return false
@@ -69,6 +77,7 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 	m.Outage.SlowedUntil = time.Time{}
 	if step == errcode.SlowDown {
 		m.Outage.SlowedUntil = m.nextAttempt.UTC()
+		m.Outage.Slowdowns++
 	}
 	return true
 }

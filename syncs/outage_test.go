@@ -238,16 +238,16 @@ func TestWastefulSyncAfterAnInterruption(t *testing.T) {
 			w.sync.OnDemand = true
 			w.batchErr = errcode.Errorf(errcode.Reset, "the connection was reset")
 			w.wasted = 1 << 30
-			w.pass(10 * time.Minute)
-			if w.wastes != 2 {
-				t.Fatalf("%d runs failed, want 2", w.wastes)
+			w.pass(35 * time.Minute) // the delays are up to 1 minute, then 2, 4, 8, 16 and 30
+			if w.wastes != 6 {
+				t.Fatalf("%d runs failed, want 6", w.wastes)
 			}
 			w.crash()
 			for _, ev := range c.events {
 				w.apply(ev)
 			}
 			w.pass(10 * time.Minute)
-			if tries := w.wastes > 2; tries != c.tries {
+			if tries := w.wastes > 6; tries != c.tries {
 				t.Errorf("%d runs failed", w.wastes)
 			}
 			w.batchErr = nil

@@ -83,10 +83,13 @@ func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, longRetr
 	if m.FailingSince.IsZero() {
 		m.FailingSince = m.c.Now
 	}
-	streak := errcode.Streak{Failures: m.Outages, Since: m.FailingSince, Err: err, Wasteful: wasteful}
+	streak := errcode.Streak{Failures: m.Outages, Since: m.FailingSince, Err: err, Wasteful: wasteful, Slowdowns: m.Slowdowns}
 	step, delay := m.retryPolicy().Next(streak, m.c.Now, m.c.Random)
 	m.Overdue = m.Overdue || step != errcode.TryAgain
 	m.Slowed = step == errcode.SlowDown
+	if m.Slowed {
+		m.Slowdowns++
+	}
 	return delay, step != errcode.GiveUp
 }
 
@@ -148,4 +151,5 @@ func (m *machine) endOutage() {
 	m.FailingSince = time.Time{}
 	m.Overdue = false
 	m.Slowed = false
+	m.Slowdowns = 0
 }

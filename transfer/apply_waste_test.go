@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -39,18 +40,37 @@ func newSlowedRun(t *testing.T, retryFor time.Duration) *longRetryRun {
 	return r
 }
 
+func TestWasteDelayGrows(t *testing.T) {
+	r := newSlowedRun(t, request.BackgroundRetryFor)
+	minutes := []float64{r.NotBefore.Sub(r.now).Minutes()}
+	for range 9 {
+		minutes = append(minutes, r.attempt(wastedSize-1, false, brokenOff).Minutes())
+	}
+	if want := []float64{2, 4, 8, 16, 32, 64, 128, 256, 360, 360}; !slices.Equal(minutes, want) {
+		t.Errorf("the delays are %v minutes, want %v", minutes, want)
+	}
+	r.attempt(0, false, cannotConnect)
+	if delay := r.attempt(wastedSize-1, false, brokenOff); delay != errcode.WastePause {
+		t.Errorf("after a refused connection, the delay is %s", delay)
+	}
+}
+
 func TestWasteDelayFitsTheRetryPeriod(t *testing.T) {
 	for retryFor, want := range map[time.Duration]time.Duration{
 		request.BackgroundRetryFor: errcode.WastePause,
 		time.Hour:                  15 * time.Minute,
 	} {
 		r := newSlowedRun(t, retryFor)
-		if delay := r.NotBefore.Sub(r.now); delay != want || r.Attention() == nil {
-			t.Errorf("within %s: the delay is %s, want %s; the attention is %v", retryFor, delay, want, r.Attention())
+		if r.Attention() == nil {
+			t.Errorf("within %s: the transfer needs no attention", retryFor)
 		}
 		deadline := r.GivesUpAt()
+		var longest time.Duration
 		for !r.Phase.Terminal() {
-			r.attempt(wastedSize-1, false, brokenOff)
+			longest = max(longest, r.attempt(wastedSize-1, false, brokenOff))
+		}
+		if longest != want {
+			t.Errorf("within %s: the longest delay is %s, want %s", retryFor, longest, want)
 		}
 		if !r.now.Equal(deadline) {
 			t.Errorf("within %s: the transfer ended at %s, want %s", retryFor, r.now, deadline)
@@ -81,12 +101,12 @@ func TestWasteDelayAfterAnInterruption(t *testing.T) {
 		passes time.Duration
 		waits  bool
 	}{
-		"crash":            {[]Event{Recovered{Hold: true}, Resume{}}, time.Hour, true},
-		"exit":             {[]Event{Pause{Unattended: true}, Resume{}}, time.Hour, true},
+		"crash":            {[]Event{Recovered{Hold: true}, Resume{}}, time.Minute, true},
+		"exit":             {[]Event{Pause{Unattended: true}, Resume{}}, time.Minute, true},
 		"clock set back":   {[]Event{Recovered{Hold: true}, Resume{}}, -24 * time.Hour, false},
-		"repeated command": {[]Event{Recovered{Hold: true}, Repeated{}, Resume{}}, time.Hour, false},
-		"user resumes":     {[]Event{Resume{}}, time.Hour, false},
-		"user pauses":      {[]Event{Pause{}, Resume{}}, time.Hour, false},
+		"repeated command": {[]Event{Recovered{Hold: true}, Repeated{}, Resume{}}, time.Minute, false},
+		"user resumes":     {[]Event{Resume{}}, time.Minute, false},
+		"user pauses":      {[]Event{Pause{}, Resume{}}, time.Minute, false},
 	} {
 		r := newSlowedRun(t, request.BackgroundRetryFor)
 		r.now = r.now.Add(c.passes)

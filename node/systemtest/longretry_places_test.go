@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/errcode"
 )
 
 // checkTransfer is like check, for one file of the given size.
@@ -55,15 +53,12 @@ func (a absence) checkTransfer(t *testing.T, size int) {
 		t.Fatalf("while the place is away: %v, %v", m, err)
 	}
 	remote.comeBack()
-	// Each attempt sends the whole file to a portal that cuts it off, so the retries slow down until the user asks.
-	if m, _ := n.Get(t.Context(), "a"); a.scheme == "put" && strings.HasSuffix(m.GetAttention().GetMessage(), errcode.WasteNote) {
-		if _, err := n.Resume(t.Context(), "a"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if a.lasts < time.Hour {
+	switch {
+	case a.scheme == "put": // each attempt sends the file again, so the delay has kept doubling
+		time.Sleep(a.lasts + time.Minute)
+	case a.lasts < time.Hour:
 		time.Sleep(time.Minute)
-	} else {
+	default:
 		time.Sleep(10 * time.Minute)
 	}
 	n.expect("a", pb.Transfer_COMPLETED, false)

@@ -142,7 +142,7 @@ func TestWastedBytesSlowRetriesDown(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
 				job := c.start(t)
-				time.Sleep(time.Hour)
+				time.Sleep(9 * time.Hour) // the delay reaches its maximum
 				first := job.server.attempts.Load()
 				time.Sleep(errcode.WastePause)
 				later := job.server.attempts.Load() - first
@@ -150,12 +150,9 @@ func TestWastedBytesSlowRetriesDown(t *testing.T) {
 					first /= 4
 					later /= 4
 				}
-				t.Logf("%d attempts in the first hour, and %d in the next six", first, later)
-				most := int64(2) // a run of a sync tries its failed files twice
-				if c.size > plan.LargeFile {
-					most *= 2 // the file's own transfer may retry before the sync pauses it
-				}
-				if first > 30 || later < 1 || later > most {
+				t.Logf("%d attempts in the first nine hours, and %d in the next six", first, later)
+				// A run of a sync tries its failed files twice.
+				if first > 50 || later < 1 || later > 2 {
 					t.Error("the retries were not slowed down")
 				}
 				if status, attention := job.state(); !strings.HasSuffix(attention.GetMessage(), errcode.WasteNote) {

@@ -27,8 +27,9 @@ type Streak struct {
 	Failures int
 	Since    time.Time
 	Err      *Error
-	// Wasteful is the result of [IsWasteful].
-	Wasteful bool
+	// Wasteful is the result of [IsWasteful], and Slowdowns is the number of earlier [SlowDown] steps.
+	Wasteful  bool
+	Slowdowns int
 }
 
 // Step is the action that a job takes after a failure.
@@ -43,7 +44,7 @@ const (
 	// KeepWaiting is like TryAgain, but the regular retries are exhausted and only the extended retry period keeps the
 	// job alive, so it needs attention.
 	KeepWaiting
-	// SlowDown is like KeepWaiting, but the attempts waste data, so the next one is hours away.
+	// SlowDown is like KeepWaiting, but the attempts waste data, so the delay grows to hours.
 	SlowDown
 )
 
@@ -66,7 +67,8 @@ func (p RetryPolicy) Next(s Streak, now time.Time, random float64) (Step, time.D
 	// The regular retries are never slowed down, so a retry period cannot delay a job that would succeed without one. A
 	// short period still has room for a few attempts. A full disk is retried soon, because the user may free space.
 	if s.Wasteful && !quick && s.Err.Code != StoreFull {
-		return SlowDown, max(delay, min(WastePause, p.For/4, p.For-away))
+		pause := backoff.Delay(firstWastePause, WastePause, s.Slowdowns+1)
+		return SlowDown, max(delay, min(pause, p.For/4, p.For-away))
 	}
 	// Check the elapsed time as well as the retry count. With an extended retry period the delays are shorter, so a job
 	// exhausts its retries before it would otherwise have failed. Conversely, a job that takes turns with others makes

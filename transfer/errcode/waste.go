@@ -7,7 +7,10 @@ const (
 	wasteFactor = 4
 	// minWaste is the size in bytes below which a failed attempt costs little more than a refused connection.
 	minWaste = 64 << 10
-	// WastePause is the longest delay between the attempts of a wasteful job.
+	// The delay between the attempts of a wasteful job doubles from firstWastePause to WastePause. It starts low because
+	// the cause may be a captive portal, to which the user is about to log in.
+	firstWastePause = 2 * time.Minute
+	// WastePause is the longest such delay.
 	WastePause = 6 * time.Hour
 )
 

@@ -96,11 +96,12 @@ type Sync struct {
 	OutageSince    *timestamppb.Timestamp `protobuf:"bytes,110,opt,name=outage_since,json=outageSince,proto3" json:"outage_since,omitempty"`
 	OutageError    *Error                 `protobuf:"bytes,111,opt,name=outage_error,json=outageError,proto3" json:"outage_error,omitempty"`
 	OutageInFlight int64                  `protobuf:"varint,112,opt,name=outage_in_flight,json=outageInFlight,proto3" json:"outage_in_flight,omitempty"`
-	// The bytes transferred since the last progress, whether the last run wasted too many, and until when the next run is
-	// put off because of that.
+	// The bytes transferred since the last progress, whether the last run wasted too many, until when the next run is
+	// put off because of that, and how many runs were.
 	OutageWasted      int64                  `protobuf:"varint,115,opt,name=outage_wasted,json=outageWasted,proto3" json:"outage_wasted,omitempty"`
 	OutageWasteful    bool                   `protobuf:"varint,116,opt,name=outage_wasteful,json=outageWasteful,proto3" json:"outage_wasteful,omitempty"`
 	OutageSlowedUntil *timestamppb.Timestamp `protobuf:"bytes,117,opt,name=outage_slowed_until,json=outageSlowedUntil,proto3" json:"outage_slowed_until,omitempty"`
+	OutageSlowdowns   int32                  `protobuf:"varint,118,opt,name=outage_slowdowns,json=outageSlowdowns,proto3" json:"outage_slowdowns,omitempty"`
 	// The last run that may proceed in spite of a pause.
 	AllowedRun int64 `protobuf:"varint,130,opt,name=allowed_run,json=allowedRun,proto3" json:"allowed_run,omitempty"`
 	// The unfinished work has made no progress since a failure or an interruption.
@@ -467,6 +468,13 @@ func (x *Sync) GetOutageSlowedUntil() *timestamppb.Timestamp {
 		return x.OutageSlowedUntil
 	}
 	return nil
+}
+
+func (x *Sync) GetOutageSlowdowns() int32 {
+	if x != nil {
+		return x.OutageSlowdowns
+	}
+	return 0
 }
 
 func (x *Sync) GetAllowedRun() int64 {
@@ -2688,7 +2696,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfc\x11\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa7\x12\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2744,7 +2752,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\x12#\n" +
 	"\routage_wasted\x18s \x01(\x03R\foutageWasted\x12'\n" +
 	"\x0foutage_wasteful\x18t \x01(\bR\x0eoutageWasteful\x12J\n" +
-	"\x13outage_slowed_until\x18u \x01(\v2\x1a.google.protobuf.TimestampR\x11outageSlowedUntil\x12 \n" +
+	"\x13outage_slowed_until\x18u \x01(\v2\x1a.google.protobuf.TimestampR\x11outageSlowedUntil\x12)\n" +
+	"\x10outage_slowdowns\x18v \x01(\x05R\x0foutageSlowdowns\x12 \n" +
 	"\vallowed_run\x18\x82\x01 \x01(\x03R\n" +
 	"allowedRun\x12\x19\n" +
 	"\astalled\x18\xfa\x01 \x01(\bR\astalled\x122\n" +
