@@ -152,6 +152,9 @@ func (m *machine) checkSchedule() {
 		m.queue(m.Spec.DryRun, Scope{})
 	}
 	m.NextRun = schedule.Next(m.Spec.Every, m.Spec.Cron, m.Now, m.Now)
+	if m.keepsWaiting() { // only the files that failed have to wait
+		m.nextAttempt = time.Time{}
+	}
 	m.startQueued()
 	m.persist()
 }

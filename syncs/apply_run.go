@@ -97,7 +97,8 @@ func (m *machine) takeRun() {
 	spec.MaxDelete.SourceChange = m.SourceChange
 	spec.Binding = m.Last().Binding
 	spec.Submission = m.runSubmission()
-	if m.Outage.Wasteful { // quick retries would repeat the data, too
+	spec.KeepsFailures = m.keepsWaiting()
+	if m.Outage.Wasteful && !spec.KeepsFailures { // quick retries would repeat the data, too
 		spec.Template.Retries = 0
 	}
 	m.Last().restrict(&spec)

@@ -33,6 +33,7 @@ func (m *machine) onClockJumped(ev ClockJumped) {
 	m.NextRun = m.NextRun.Round(0) // an interval is measured on the calendar
 	if errcode.EndsOnWaking(m.nextAttempt, m.Now, ev.NewNetwork) {
 		m.nextAttempt = time.Time{}
+		m.Outage.SlowedUntil = time.Time{}
 	}
 }
 

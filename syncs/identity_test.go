@@ -32,7 +32,8 @@ var identityFields = map[string]func(*plan.Spec){
 
 // optionFields has the other fields, by the struct that contains them.
 var optionFields = map[string]string{
-	"": "Name Compare IfExists Delete MaxDelete BackupDir EmptyDirs Perms StableFor DryRun Checksums LongList Every Cron ExpectEvery Task Notifications Binding Submission",
+	"": `Name Compare IfExists Delete MaxDelete BackupDir EmptyDirs Perms StableFor DryRun Checksums LongList Every Cron ExpectEvery Task
+		Notifications Binding Submission KeepsFailures`,
 	"Options.": `KeepRuns Update BackupSuffix DeleteExcluded IgnoreErrors SkipArchived SortFirst AnyIndex ArchiveDir
 		RemoveSourceDirs Outbox`,
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess

@@ -58,6 +58,11 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 	if err == nil {
 		return false
 	}
+	if m.skipsFailedFiles() && m.outlasts(err) {
+		m.nextAttempt = m.Outage.SlowedUntil
+		m.transferred = 0
+		return true
+	}
 	since := clock.Earliest(m.Outage.Since, m.Now.UTC())
 	streak := errcode.Streak{
 		Failures:  request.DefaultRetries,
@@ -96,8 +101,14 @@ func (m *machine) countWaste() bool {
 	return before && m.Outage.Wasteful
 }
 
-// keepsWaiting reports whether a sync that another process left must wait out the rest of a long delay. Otherwise every
-// restart would repeat the data. A delay that is too long shows that the clock was set back.
+// skipsFailedFiles reports whether the schedule started the active run during a long delay. Such a run copies only the
+// other files, so it is no attempt to end the outage.
+func (m *machine) skipsFailedFiles() bool {
+	return m.activity.spec.KeepsFailures && m.Outage.Err != nil
+}
+
+// keepsWaiting reports whether the failed files must wait out the rest of a long delay. Otherwise every restart and
+// every scheduled run would repeat the data. A delay that is too long shows that the clock was set back.
 func (m *machine) keepsWaiting() bool {
 	rest := m.Outage.SlowedUntil.Sub(m.Now)
 	return m.Outage.Err != nil && 0 < rest && rest <= errcode.WastePause
@@ -147,7 +158,8 @@ func (m *machine) repeatAfterOutage(run *Run, cause *errcode.Error) {
 
 // noteProgress clears the outage if the run has changed a file or copied more of a file than before.
 func (m *machine) noteProgress(run *Run) {
-	if run.changedFiles() || run.InFlight > m.Outage.InFlight {
+	hasProgressed := run.changedFiles() || run.InFlight > m.Outage.InFlight
+	if hasProgressed && !m.skipsFailedFiles() {
 		m.Outage = Outage{InFlight: run.InFlight}
 		m.transferred = 0
 	}

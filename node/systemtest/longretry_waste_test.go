@@ -74,11 +74,15 @@ func (s *breakingServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type wasteCase struct {
 	size                 int
 	upload, sync, ranges bool
+	// every is the interval of a sync, or 0.
+	every time.Duration
 }
 
 // wasteJob is a running wasteCase.
 type wasteJob struct {
 	server *breakingServer
+	local  *absentPlace
+	bucket *s3test.Fake
 	// state returns the status and the attention. resume asks for an attempt.
 	state  func() (string, *pb.Error)
 	resume func()
@@ -87,10 +91,12 @@ type wasteJob struct {
 func (c wasteCase) start(t *testing.T) wasteJob {
 	job := wasteJob{server: &breakingServer{content: bytes.Repeat([]byte{1}, c.size), ranges: c.ranges}}
 	if c.upload && c.sync {
-		job.server.bucket = s3test.NewServer(t)
+		job.bucket = s3test.NewServer(t)
+		job.server.bucket = job.bucket
 	}
 	url := nodetest.StartServer(t, job.server).URL
 	local := newAbsentPlace(t, "file")
+	job.local = local
 	n := clientOfNode(t, startNode(t, config.Config{FileRoots: []string{local.folder}, EgressAllow: []string{"127.0.0.0/8"}}))
 	want := &pb.Transfer{
 		Source:      &pb.Endpoint{Url: url + "/"},
@@ -107,7 +113,11 @@ func (c wasteCase) start(t *testing.T) wasteJob {
 	}
 	var err error
 	if c.sync {
-		_, err = n.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: &pb.Sync{Name: "s", Template: want, StableFor: durationpb.New(0)}, Run: true})
+		sync := &pb.Sync{Name: "s", Template: want, StableFor: durationpb.New(0)}
+		if c.every > 0 {
+			sync.Every = durationpb.New(c.every)
+		}
+		_, err = n.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: sync, Run: true})
 		job.state = func() (string, *pb.Error) {
 			m, _ := n.Sync(t.Context(), "s")
 			return m.GetStatus().String(), m.GetAttention()
@@ -188,4 +198,30 @@ func TestCheapRetriesAreNotSlowedDown(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestScheduledRunsCopyOtherFilesWhileRetriesAreSlowed(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		job := wasteCase{size: 512 << 10, sync: true, upload: true, every: 20 * time.Minute}.start(t)
+		time.Sleep(5 * time.Hour) // the next attempt is more than three hours away
+		before := job.server.attempts.Load()
+		for _, name := range []string{"a", "z"} {
+			job.local.put(name, []byte("new"))
+			time.Sleep(time.Hour)
+			if job.bucket.Objects()["bucket/"+name] == nil {
+				t.Errorf("the new file %s was not copied", name)
+			}
+		}
+		if n := job.server.attempts.Load() - before; n != 0 {
+			t.Errorf("the failed file was sent %d times", n)
+		}
+		if status, attention := job.state(); !strings.HasSuffix(attention.GetMessage(), errcode.WasteNote) {
+			t.Errorf("the sync is %s, with the attention %v", status, attention)
+		}
+		job.server.repaired.Store(true)
+		time.Sleep(3 * time.Hour)
+		if job.bucket.Objects()["bucket/f.bin"] == nil {
+			t.Error("the failed file was not copied after its delay")
+		}
+	})
 }

@@ -95,6 +95,8 @@ type Rules struct {
 	Checksums map[string]content.Checksum
 	// Submission records when the sync was requested, which limits what it may overwrite or delete after a delay.
 	Submission Submission
+	// KeepsFailures is [Spec.KeepsFailures].
+	KeepsFailures bool
 	// Run is the sequence number of the current run, starting at 1. Started is when it began.
 	Run     int64
 	Started time.Time
@@ -153,12 +155,21 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		r.decide(&e, false)
 		r.noteListedSize(&e)
 		r.protectLaterChanges(&e, last)
+		r.keepFailure(&e, last)
 	}
 	// The file is unchanged, so reuse the old entry to avoid rewriting the stored state. See TestChangeRewritesOnlyItsPage.
 	if last != nil && r.policy().canReuseEntry(last, &e) {
 		return *last, true
 	}
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.hasHistory()
+}
+
+// keepFailure makes a file fail as before, without another attempt, if the run keeps failures. last may be nil.
+func (r *Rules) keepFailure(e, last *Entry) {
+	failedToCopy := last != nil && last.hasFailure() && !last.Copied
+	if r.KeepsFailures && failedToCopy && e.Action != NoAction {
+		e.Fail(last.Err)
+	}
 }
 
 // wasDeleted reports whether a run deleted the file. e may be nil.

@@ -84,6 +84,8 @@ type Spec struct {
 	Binding *Binding `record:"binding"`
 	// Submission records when the sync was requested. It is set internally.
 	Submission Submission `record:"order,omitempty"`
+	// KeepsFailures is set internally for a run that does not retry the files that failed earlier. It is not persisted.
+	KeepsFailures bool
 }
 
 // Options holds the settings shared by [Spec] and [Rules].
@@ -243,6 +245,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		DestinationMoved:  s.MaxDelete.SourceChange.MovesDestination(),
 		Checksums:         s.Checksums,
 		Submission:        s.Submission,
+		KeepsFailures:     s.KeepsFailures,
 		Run:               run,
 		Started:           started,
 		MayHaveRecipient:  s.mayHaveRecipient(),
