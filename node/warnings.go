@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/node/config"
 	"godwit/node/health/shortage"
 )
@@ -93,7 +94,6 @@ func (n *Node) warn(name string, cause error) {
 
 // watchWarnings periodically checks the warning conditions that can arise without a reload, until ctx is done.
 func (n *Node) watchWarnings(ctx context.Context) error {
-	tick := time.Tick(warningInterval)
 	for {
 		n.warnOfCertificate()
 		n.warn(warnDataDir, checkDataSpace(n.cfg))
@@ -107,7 +107,7 @@ func (n *Node) watchWarnings(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-tick:
+		case <-time.After(retry.Align(warningInterval)):
 		}
 	}
 }

@@ -87,3 +87,16 @@ func Sleep(ctx context.Context, d time.Duration) error {
 		return context.Cause(ctx)
 	}
 }
+
+// alignment is the period, on the wall clock, at which the polls of an idle process coincide.
+const alignment = 5 * time.Second
+
+// Align shortens the delay before a poll, so that it ends together with those of other polls and the process wakes up
+// once for all of them. It does not change a delay of less than five seconds.
+func Align(d time.Duration) time.Duration {
+	if d < alignment {
+		return d
+	}
+	now := time.Now()
+	return now.Add(d).Truncate(alignment).Sub(now)
+}

@@ -59,3 +59,14 @@ func TestJitterStaysBelowItsLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestAlign(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(2 * time.Second) // virtual time starts at midnight
+		for seconds, want := range map[time.Duration]time.Duration{4: 4, 5: 3, 8: 8, 15: 13} {
+			if got := Align(seconds * time.Second); got != want*time.Second {
+				t.Errorf("Align(%ds) = %s, want %ds", seconds, got, want)
+			}
+		}
+	})
+}

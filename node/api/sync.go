@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
+	"godwit/internal/retry"
 	"godwit/node/api/apigate"
 	"godwit/node/api/audit"
 	"godwit/node/api/translate"
@@ -327,7 +328,7 @@ func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, se
 		}
 		number = run.Number
 		select {
-		case <-time.After(pause):
+		case <-time.After(retry.Align(pause)):
 		case <-ended:
 		case <-ctx.Done():
 			return context.Cause(ctx)

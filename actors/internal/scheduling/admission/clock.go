@@ -71,7 +71,7 @@ func (c *Clock) Watch(ctx context.Context, jumped func(clock.Jumped)) {
 		if c.jumped.Swap(false) || msg.NewNetwork {
 			jumped(msg)
 		}
-		if retry.Sleep(ctx, clockInterval) != nil {
+		if retry.Sleep(ctx, retry.Align(clockInterval)) != nil {
 			return
 		}
 	}

@@ -29,7 +29,8 @@ func (s *slots) renew(ctx actor.Context) {
 	now := time.Now()
 	s.refreshPolicy()
 	limitersInUse := s.scheduler.checkLimiters(now)
-	if s.coordinator.expire(now) || limitersInUse {
+	sharesLimits := limitersInUse && s.scheduler.clustered // a standalone node's limiters need no lease
+	if s.coordinator.expire(now) || sharesLimits {
 		s.scheduleRenewal(ctx)
 	}
 	s.requestLeases(ctx, s.scheduler.demands(now))

@@ -116,7 +116,7 @@ func (k *worker) run(ctx context.Context) error {
 		}
 		followed = len(k.following)
 		select {
-		case <-time.After(pause):
+		case <-time.After(retry.Align(pause)):
 		case name := <-k.done:
 			k.done <- name                // for collect; there is room for every ticket
 			_ = retry.Sleep(ctx, minPoll) // lets other tickets finish too
