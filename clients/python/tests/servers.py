@@ -187,12 +187,14 @@ class Web(Server):
 
 
 class Site(Server):
-    """Serves content at every path, with an ETag and ranges. Bodies wait for release, and break off at cut_at."""
+    """Serves content at every path, with an ETag and ranges. Bodies wait for release at hold_at, and break off at
+    cut_at."""
 
     def __init__(self, content):
         super().__init__(SiteHandler)
         self.content = content
         self.token = None
+        self.hold_at = 0
         self.cut_at = None
         self.offsets = []
         self.held = threading.Event()
@@ -263,9 +265,12 @@ class SiteHandler(Handler):
             self.send_header("Content-Length", str(end - start))
             self.send_header("ETag", f'"{hashlib.sha256(content).hexdigest()}"')
             self.end_headers()
+            body = content[: site.cut_at]
+            hold = min(max(site.hold_at, start), end)
+            self.wfile.write(body[start:hold])
             site.held.set()
             site.release.wait()
-            self.wfile.write(content[: site.cut_at][start:end])
+            self.wfile.write(body[hold:end])
 
 
 class RelayHandler(Handler):

@@ -68,6 +68,13 @@ class WithTLS(unittest.TestCase):
         until(self.site.held.is_set)
         return self.transfers()[-1]["id"]
 
+    def abandon_halfway(self):
+        """Like abandon, but after some data has arrived. Until then, another fetch waits to learn the version."""
+        self.site.content = OLD * 1000
+        self.site.hold_at = len(self.site.content) // 2
+        id = self.abandon()
+        until(lambda: int(self.client.get(id)["progress"]["bytesInFlight"]))
+
     def fetch_and_release(self, **options):
         return self.fetch(progress=lambda _: self.site.release.set(), **options)
 
@@ -181,9 +188,9 @@ class WithTLS(unittest.TestCase):
             self.assertEqual(len(self.transfers()), count)
 
     def test_running_transfer_of_old_version(self):
-        self.abandon()
-        self.site.content = NEW
-        self.assertEqual(self.fetch_and_release().read_bytes(), NEW)
+        self.abandon_halfway()
+        self.site.content = NEW * 1000
+        self.assertTrue(self.fetch_and_release().read_bytes() == self.site.content)
 
     def test_running_transfer_with_other_options(self):
         self.abandon(checksum=sha256(NEW), headers={"Authorization": "one"})
@@ -226,10 +233,10 @@ class WithTLS(unittest.TestCase):
         self.assertEqual(self.fetch(progress=replace).read_bytes(), OLD)
 
     def test_cancel_ends_only_the_current_call(self):
-        self.abandon()
+        self.abandon_halfway()
         with self.raises("transfer.canceled"):
             self.fetch(progress=lambda transfer: self.client.cancel(transfer["id"]))
-        self.assertEqual(self.fetch_and_release().read_bytes(), OLD)
+        self.assertTrue(self.fetch_and_release().read_bytes() == self.site.content)
 
     def test_failed_transfer_resumes_with_renewed_signature(self):
         self.site.content = random.Random(1).randbytes(3 << 20)
