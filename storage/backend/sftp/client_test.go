@@ -134,23 +134,26 @@ func TestOpenReadsRanges(t *testing.T) {
 	}
 }
 
+// The test needs virtual time, because a session is reused only if its outstanding responses arrive within a second.
 func TestOpenGivesUpRest(t *testing.T) {
-	s := newSite(t)
-	for range 3 {
-		r, err := s.client.Open(t.Context(), s.all())
-		if err != nil {
-			t.Fatal(err)
+	withDistant(t, false, func(d *distant) {
+		write(d.t, filepath.Join(d.dir, "a"), make([]byte, 3<<20))
+		for range 3 {
+			r, err := d.client.Open(d.t.Context(), d.at("a").Request())
+			if err != nil {
+				d.t.Fatal(err)
+			}
+			if _, err := io.ReadFull(r.Body, make([]byte, 100)); err != nil {
+				d.t.Error(err)
+			}
+			if err := r.Body.Close(); err != nil {
+				d.t.Error(err)
+			}
 		}
-		if _, err := io.ReadFull(r.Body, make([]byte, 100)); err != nil {
-			t.Error(err)
+		if n := d.Accepted.Load(); n != 1 {
+			d.t.Errorf("%d connections", n)
 		}
-		if err := r.Body.Close(); err != nil {
-			t.Error(err)
-		}
-	}
-	if n := s.Accepted.Load(); n != 1 {
-		t.Errorf("%d connections", n)
-	}
+	})
 }
 
 func TestOpenNoticesChange(t *testing.T) {
