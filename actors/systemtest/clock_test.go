@@ -171,7 +171,7 @@ func TestWastefulTransferTriesOnAnotherNetwork(t *testing.T) {
 				}
 				sys := b.Node()
 				b.Create(sys, b.Spec("a", func(s *request.Spec) { s.RetryFor = request.BackgroundRetryFor }), true)
-				Settle(30 * time.Minute)
+				Settle(45 * time.Minute) // the next attempt is about 20 minutes away
 				repaired.Store(true)
 				network.Store([]netip.Prefix{})
 				Settle(time.Minute)

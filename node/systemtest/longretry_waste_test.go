@@ -4,6 +4,7 @@ package systemtest
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"net/http"
 	"strings"
@@ -59,15 +60,37 @@ func (s *breakingServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		if breaks && r.Method == http.MethodGet {
 			cutter := &cutWriter{w, cut}
-			w = cutter
+			w = &pausingWriter{ResponseWriter: cutter, request: r.Context()}
 			defer func() {
-				if cutter.left < 0 { // a request that only asks for the size ends earlier
+				if cutter.left < 0 {
 					s.attempts.Add(1)
 				}
 			}()
 		}
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(s.content))
 	}
+}
+
+// pausingWriter pauses after the first bytes of a body, and sends no more if the client has left by then. A sync opens
+// a file of unknown size and closes it if it is large. Without the pause, the simulated network might accept the whole
+// body first, and that request would count as an attempt.
+type pausingWriter struct {
+	http.ResponseWriter
+	request context.Context
+	written int
+}
+
+func (w *pausingWriter) Write(b []byte) (int, error) {
+	const pauseAt = 128 << 10
+	before := w.written
+	w.written += len(b)
+	if before < pauseAt && w.written >= pauseAt {
+		time.Sleep(time.Second)
+	}
+	if err := w.request.Err(); err != nil {
+		return 0, err
+	}
+	return w.ResponseWriter.Write(b)
 }
 
 // wasteCase is a job that copies the file of a breakingServer.
@@ -161,8 +184,8 @@ func TestWastedBytesSlowRetriesDown(t *testing.T) {
 					later /= 4
 				}
 				t.Logf("%d attempts in the first nine hours, and %d in the next six", first, later)
-				// A run of a sync tries its failed files twice.
-				if first > 50 || later < 1 || later > 2 {
+				// A run of a sync tries its failed files twice: 22 attempts in the first run, and two in nine more.
+				if first > 40 || later < 1 || later > 2 {
 					t.Error("the retries were not slowed down")
 				}
 				if status, attention := job.state(); !strings.HasSuffix(attention.GetMessage(), errcode.WasteNote) {
