@@ -189,11 +189,10 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 	case sf.recursive:
 		return sf.addFolder(ctx, all, w.Folder, w)
 	}
-	listing, err := sf.wildcards.listing(w, all.to)
+	listing, err := sf.matchListing(w, all.to)
 	if err != nil {
 		return err
 	}
-	listing.FollowLinks = !sf.moves
 	files := w.Filter(false).Compile()
 	withFolders := w.Filter(true).Compile()
 	markers := newMarkerFinder()
@@ -208,13 +207,16 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 			if skipped := matchingFolder(&withFolders, name); skipped != "" {
 				sf.wildcards.warnOfFolder(skipped)
 			}
+		case entry.GetLink() && sf.links == "skip":
 		case entry.GetLink() && entry.GetError() != nil:
-			outside := &cli.Error{Code: cli.CodeSomeFailed, Message: entryError(entry).Error(), Advice: "Both options require -r."}
-			all.failures = append(all.failures, outside)
+			all.failures = append(all.failures, &cli.Error{Code: cli.CodeSomeFailed, Message: entryError(entry).Error()})
 		case entry.GetError() != nil:
 			return entryError(entry)
 		case entry.GetLink() && sf.moves:
 			sf.wildcards.warnOfLink(name)
+		case entry.GetLink() && strings.HasPrefix(sf.links, "follow"):
+			broken := "could not follow " + cli.Printable(name) + ": the symlink is broken or loops"
+			all.failures = append(all.failures, &cli.Error{Code: cli.CodeSomeFailed, Message: broken})
 		case entry.GetSpecial(), entry.GetLink():
 			sf.warn("skipping %s: not a regular file", cli.Printable(name))
 		case len(all.files) >= maxMatches:
@@ -230,6 +232,23 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 	all.files = markers.omit(all.files)
 	all.markers = append(all.markers, markers.found...)
 	return nil
+}
+
+// matchListing returns the request that lists the candidates for a wildcard without -r. Each match becomes a transfer, which
+// can neither preserve a symlink nor move its target.
+func (sf *sourceFinder) matchListing(w *address.Wildcard, to operand) (*pb.ListEntriesRequest, error) {
+	needsSync := sf.links == "keep" || (sf.moves && sf.links != "skip")
+	if needsSync && sf.isTyped("links") {
+		return nil, cli.Usagef("--links %s requires -r", sf.links)
+	}
+	sf.expandedWildcard = true
+	listing, err := sf.wildcards.listing(w, to)
+	if err != nil {
+		return nil, err
+	}
+	listing.FollowLinks = !sf.moves && sf.links != "skip"
+	listing.FollowOutside = !sf.moves && sf.links == "follow-all"
+	return listing, nil
 }
 
 // pathInside returns the destination's path relative to folder, with a trailing slash, or "" if it is not inside

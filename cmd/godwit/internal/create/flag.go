@@ -196,6 +196,7 @@ func (inv *invocation) checkRoute(r route) error {
 		}
 		switch {
 		case f.on == 0 || f.on&r != 0:
+		case f.value == &inv.links && inv.expandedWildcard:
 		case f.on == folders && !inv.isTyped(f.name):
 			// Ignore a folder-only flag that was set from the environment, so that it does not break single-file
 			// copies.

@@ -128,6 +128,9 @@ type options struct {
 	related   bool
 	presigned string
 
+	// expandedWildcard is set once cp or mv has expanded a wildcard into single files, to which --links applies.
+	expandedWildcard bool
+
 	// Folder options.
 	recursive                           bool
 	include, exclude                    []string
