@@ -24,13 +24,14 @@ func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	// them, so check it too.
 	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[plan.Ignored].Files+vanished+uncopyable
 	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < spec.ListedPaths()
-	foundAny := hasFiles || uncopyable != 0 || mayHaveFolders
+	hasFolders := mayHaveFolders || run.Cursor.Findings.ListedFolders > 0
+	foundAny := hasFiles || uncopyable != 0 || hasFolders
 	switch {
 	case missing > 0 && missing == vanished && !foundAny:
 		return NoListedPath
 	case missing > 0:
-		return fmt.Sprintf("the source is missing %d of the paths in --files-from (a folder must end in a slash); "+
-			"select optional files with --include-from", missing)
+		return fmt.Sprintf("the source is missing %d of the paths in --files-from; "+
+			"remove their lines, or pass --exclude /PATH", missing)
 	case unverified > 0:
 		return fmt.Sprintf("the checksum file lists %s not found in the source, such as %.200q; exclude the files that you do not need",
 			plan.CountedFiles(unverified), run.Cursor.Findings.FirstUnused)

@@ -14,8 +14,8 @@ type File struct {
 	Version content.Version
 	// Folder is set for a folder, whose Path ends in a slash. Only listings that compare folders include them.
 	Folder bool
-	// Absent is set if the path was looked up and does not exist.
-	Absent bool
+	// Absent is set if the path was looked up and no such file exists. NamesFolder is also set if a folder has that name.
+	Absent, NamesFolder bool
 	// Original is the file's original path if an interrupted removal left it under a temporary name, or "".
 	Original string
 	// Err is set if listing the folder at Path failed partway. In that case, Path ends in a slash, or is "" for the

@@ -2,6 +2,7 @@ package syncio
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"path"
 	"strings"
@@ -97,13 +98,15 @@ func lookUpPath(ctx context.Context, x *filetree.Tree, name string) plan.File {
 		}
 		return plan.File{Path: name, Absent: true}
 	}
-	switch v, err := x.Stat(ctx, name); {
+	switch info, err := x.Describe(ctx, name); {
+	case errors.Is(err, backend.ErrFolder), err == nil && info.Dir:
+		return plan.File{Path: name, Absent: true, NamesFolder: true}
+	case backend.IsMissing(err):
+		return plan.File{Path: name, Absent: true}
 	case err != nil:
 		return plan.File{Path: name, Err: backend.AsError(err)}
-	case v == nil:
-		return plan.File{Path: name, Absent: true}
 	default:
-		return plan.File{Path: name, Version: *v}
+		return plan.File{Path: name, Version: x.Version(info)}
 	}
 }
 

@@ -2,9 +2,11 @@ package syncio_test
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/syncs/plan"
@@ -34,5 +36,51 @@ func TestLookupsNeedOneLogin(t *testing.T) {
 		if !slices.EqualFunc(found, paths, func(f plan.File, path string) bool { return f.Path == path && f.Err == nil && !f.Absent }) {
 			t.Errorf("if further logins get %q: found %+v, want all %d files", refusal, found, len(paths))
 		}
+	}
+}
+
+func TestListedFolderIsNotMissing(t *testing.T) {
+	for _, scheme := range []string{"file", "s3", "http", "webdav", "ftp", "sftp"} {
+		t.Run(scheme, func(t *testing.T) {
+			p := newPair(t, scheme, "file")
+			p.from.put("a", "1")
+			p.from.put("full/deep/b", "1")
+			if scheme == "s3" {
+				p.from.put("empty/", "")
+			} else {
+				p.from.put("empty/b", "1")
+				p.from.remove("empty/b")
+			}
+			p.spec.Filter.Files = []string{"a", "absent", "empty", "full"}
+			rules := p.spec.Rules(1, time.Now())
+			syncer, err := syncio.New(p.backends, &p.spec, rules)
+			must(t, err)
+			lister := syncer.Lister()
+			expect := func(source iter.Seq[plan.File]) {
+				t.Helper()
+				var vanished []string
+				var folders int64
+				for page, err := range plan.Pages(rules, plan.Input{
+					Source: source, Destination: lister.ListDestination(t.Context(), ""),
+					Index: func(func([]plan.Entry, error) bool) {}, HasFolder: lister.SourceFolders(t.Context()),
+				}) {
+					must(t, err)
+					for _, e := range page.Entries {
+						if e.Outcome == plan.Vanished {
+							vanished = append(vanished, e.Path)
+						}
+					}
+					folders = page.Next.Findings.ListedFolders
+				}
+				if !slices.Equal(vanished, []string{"absent"}) || folders != 2 {
+					t.Errorf("partial=%t: %q are missing and %d are folders, want only absent and 2", rules.Partial, vanished, folders)
+				}
+			}
+			expect(lister.ListSource(t.Context(), ""))
+			if scheme == "file" || scheme == "sftp" || scheme == "webdav" { // a lookup tells folders from files
+				rules.Partial = true
+				expect(lister.NamedSource(t.Context(), p.spec.Filter.Files))
+			}
+		})
 	}
 }

@@ -1811,6 +1811,8 @@ type SyncCursor struct {
 	FirstUnreadFolder   []byte                 `protobuf:"bytes,13,opt,name=first_unread_folder,json=firstUnreadFolder,proto3" json:"first_unread_folder,omitempty"`
 	ExcludedFiles       int64                  `protobuf:"varint,14,opt,name=excluded_files,json=excludedFiles,proto3" json:"excluded_files,omitempty"`
 	FirstExcludedFile   []byte                 `protobuf:"bytes,15,opt,name=first_excluded_file,json=firstExcludedFile,proto3" json:"first_excluded_file,omitempty"`
+	ListedFolders       int64                  `protobuf:"varint,170,opt,name=listed_folders,json=listedFolders,proto3" json:"listed_folders,omitempty"`
+	FirstListedFolder   []byte                 `protobuf:"bytes,171,opt,name=first_listed_folder,json=firstListedFolder,proto3" json:"first_listed_folder,omitempty"`
 	FoldersDiffer       bool                   `protobuf:"varint,23,opt,name=folders_differ,json=foldersDiffer,proto3" json:"folders_differ,omitempty"`
 	DroppedFolders      int64                  `protobuf:"varint,37,opt,name=dropped_folders,json=droppedFolders,proto3" json:"dropped_folders,omitempty"`
 	LeftProbe           []byte                 `protobuf:"bytes,45,opt,name=left_probe,json=leftProbe,proto3" json:"left_probe,omitempty"`
@@ -1946,6 +1948,20 @@ func (x *SyncCursor) GetExcludedFiles() int64 {
 func (x *SyncCursor) GetFirstExcludedFile() []byte {
 	if x != nil {
 		return x.FirstExcludedFile
+	}
+	return nil
+}
+
+func (x *SyncCursor) GetListedFolders() int64 {
+	if x != nil {
+		return x.ListedFolders
+	}
+	return 0
+}
+
+func (x *SyncCursor) GetFirstListedFolder() []byte {
+	if x != nil {
+		return x.FirstListedFolder
 	}
 	return nil
 }
@@ -2876,7 +2892,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
 	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12\x1f\n" +
 	"\vrepeated_by\x18n \x01(\x03R\n" +
-	"repeatedByJ\x04\b\x1d\x10\x1e\"\x88\x06\n" +
+	"repeatedByJ\x04\b\x1d\x10\x1e\"\xe1\x06\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2894,7 +2910,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x0eunread_folders\x18\f \x01(\x03R\runreadFolders\x12.\n" +
 	"\x13first_unread_folder\x18\r \x01(\fR\x11firstUnreadFolder\x12%\n" +
 	"\x0eexcluded_files\x18\x0e \x01(\x03R\rexcludedFiles\x12.\n" +
-	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\x12%\n" +
+	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\x12&\n" +
+	"\x0elisted_folders\x18\xaa\x01 \x01(\x03R\rlistedFolders\x12/\n" +
+	"\x13first_listed_folder\x18\xab\x01 \x01(\fR\x11firstListedFolder\x12%\n" +
 	"\x0efolders_differ\x18\x17 \x01(\bR\rfoldersDiffer\x12'\n" +
 	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\x12\x1d\n" +
 	"\n" +
