@@ -49,6 +49,28 @@ func fetchFrom(t *testing.T, s *State, sources []string) (asked []int) {
 	return asked
 }
 
+// Begin creates the destination's folders, which would remain after the failure.
+func TestSmallFileWithAWrongChecksumIsNeverStored(t *testing.T) {
+	s := &State{
+		Phase: PhaseQueued, Traits: Traits{Limits: parts.Limits{MinPart: 10, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true, MaxPut: 100},
+		Spec: request.Spec{Source: place.EndAt("http://h/a"), Size: 10, SHA256: "good", Retries: 2, Connections: 1},
+	}
+	attempt := []Event{
+		Granted{}, Opened{Size: 10, Entire: true}, PartStored{Part: parts.Part{Number: 1, Size: 10}, InOrder: true}, digested("bad"),
+	}
+	for i, ev := range slices.Repeat(attempt, 2) {
+		effects, _ := s.Apply(ev, Context{Now: time.Unix(1e9, 0).Add(time.Duration(i) * time.Minute)})
+		for _, e := range effects {
+			if _, begins := e.(Begin); begins {
+				t.Fatalf("event %d creates a partial file", i)
+			}
+		}
+	}
+	if s.Phase != PhaseFailed || s.Err.Code != errcode.Mismatch || s.Changes != 1 {
+		t.Errorf("the download is %s with %v after %d restarts, want a second mismatch", s.Phase, s.Err, s.Changes)
+	}
+}
+
 func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 	for _, tt := range []struct {
 		sources string

@@ -427,14 +427,16 @@ func (m *machine) newGeneration(ev Opened) {
 
 // fitsInMemory reports whether to keep the content in memory until it is published, which is
 // cheaper than creating an upload in the store. After a failure it returns false: on a bad
-// connection, bytes are stored as they arrive so that none are lost.
+// connection, bytes are stored as they arrive so that none are lost. A wrong checksum is no sign of a bad
+// connection, and storing the second try would leave the destination's new folders behind.
 func (m *machine) fitsInMemory(ev *Opened) bool {
 	if !ev.Entire || m.Spec.RandomAccess {
 		return false
 	}
 	small := 0 < ev.Size && ev.Size <= m.Traits.MaxPut
-	firstAttempt := m.Failures == 0 && !m.MaybeBegun
-	return small && firstAttempt
+	afterMismatch := m.Err != nil && m.Err.Code == errcode.Mismatch
+	interrupted := m.Failures > 0 && !afterMismatch
+	return small && !interrupted && !m.MaybeBegun
 }
 
 func (m *machine) fetchOrBegin() {

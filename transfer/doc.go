@@ -28,7 +28,7 @@
 //     See also [Named].
 //  3. It starts a [Generation]: one version of the content, with its own hidden object (called an upload in the code) at
 //     the destination. It is resumable if the source reports a size, supports ranges, and has a strong validator or an
-//     expected checksum. On the first attempt, small content is buffered in memory instead.
+//     expected checksum. Until a connection fails, small content is buffered in memory instead.
 //  4. Connections fetch the missing parts; see package parts. Progress is checkpointed every few seconds.
 //  5. When all parts are stored, checksums are compared, in VERIFYING if that requires reading the object.
 //  6. The record is set to COMPLETING, the object is published under its final name, and the record is set to COMPLETED.
