@@ -120,6 +120,26 @@ func TestRmListsTheFolderOfManyArgumentsOnce(t *testing.T) {
 	}
 }
 
+func TestCpListsTheMatchesOfAWildcardOnce(t *testing.T) {
+	w := newCopyWorld(t)
+	root := t.TempDir()
+	writeFiles(t, root, map[string]string{"in/a/1": "1", "in/b/2": "2"})
+	var listings atomic.Int32
+	dav := &webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/in/a/" {
+			listings.Add(1)
+		}
+		dav.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	out := t.TempDir()
+	w.godwit(t, 0, "cp", "webdav://"+server.Listener.Addr().String()+"/in/**", out+"/")
+	if copies := filesIn(t, out); len(copies) != 2 || listings.Load() != 1 {
+		t.Errorf("got %v after %d listings of a subfolder, want both files after one", copies, listings.Load())
+	}
+}
+
 // A shared server often gives a login access to some folders, but not to the one above them.
 func TestRmOnWebDAVListsOnlyTheFoldersOfItsArguments(t *testing.T) {
 	w := newCopyWorld(t)

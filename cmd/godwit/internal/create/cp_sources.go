@@ -196,7 +196,7 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 	files := w.Filter(false).Compile()
 	withFolders := w.Filter(true).Compile()
 	markers := newMarkerFinder()
-	for entry, err := range sf.wildcards.candidates(ctx, s, listing) {
+	for entry, err := range sf.wildcards.recall(ctx, s, listing) {
 		name := client.EntryPath(entry)
 		markers.observe(name)
 		switch {

@@ -24,6 +24,8 @@ type matcher struct {
 	locator   *locator
 	requests  *requestBuilder
 	safeguard *safeguard
+	// listed holds the entries that the last call of hasMatch found, or nil if they must be listed again.
+	listed []*pb.Entry
 }
 
 // listing returns a request that lists every entry that might match a wildcard.
@@ -97,7 +99,7 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 	// On a file server, a non-recursive listing is read to its end, so that every symlink that stays gets a warning.
 	leavesLinks := m.links == "" && skipsLinks
 	toEnd := leavesLinks && !listing.GetRecursive() && scheme.ReadsUnchecked()
-	for entry, err := range m.candidates(ctx, s, listing) {
+	for entry, err := range m.remember(m.candidates(ctx, s, listing)) {
 		name := client.EntryPath(entry)
 		named := name == w.Name || strings.HasPrefix(name, literal+"/")
 		isLiteral := named && !m.glob
@@ -124,6 +126,43 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 		m.warn("no files match %s", cli.Printable(w.Name))
 	}
 	return matched, nil
+}
+
+// remember yields entries. For cp without -r, it reads them to their end and keeps them for [matcher.recall], unless
+// one is a symlink, which the copy must follow.
+func (m *matcher) remember(entries iter.Seq2[*pb.Entry, error]) iter.Seq2[*pb.Entry, error] {
+	return func(yield func(*pb.Entry, error) bool) {
+		m.listed = nil
+		var seen []*pb.Entry
+		wanted := true
+		keeps := m.kind == cpCmd && !m.recursive
+		for entry, err := range entries {
+			wanted = wanted && yield(entry, err)
+			isPlain := err == nil && !entry.GetLink()
+			if keeps = keeps && isPlain && len(seen) < maxMatches; keeps {
+				seen = append(seen, entry)
+			} else if !wanted {
+				return
+			}
+		}
+		if keeps {
+			m.listed = seen
+		}
+	}
+}
+
+// recall is like candidates for the wildcard that was just found to match, but avoids a second listing if it can.
+func (m *matcher) recall(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest) iter.Seq2[*pb.Entry, error] {
+	if m.listed == nil {
+		return m.candidates(ctx, s, listing)
+	}
+	return func(yield func(*pb.Entry, error) bool) {
+		for _, entry := range m.listed {
+			if !yield(entry, nil) {
+				return
+			}
+		}
+	}
 }
 
 func (m *matcher) warnOfFolder(name string) {
