@@ -36,7 +36,7 @@ var optionFields = map[string]string{
 		Notifications Binding Submission KeepsFailures`,
 	"Options.": `KeepRuns Update BackupSuffix DeleteExcluded IgnoreErrors SkipArchived SortFirst AnyIndex ArchiveDir
 		RemoveSourceDirs Outbox`,
-	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
+	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous CredentialsHash SHA256 Declared WantSHA256 RemoteTime RandomAccess
 		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentDelayed ParentScheduled Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
 		CompletionGroup Resolver MaxSize MaxTime Listed ListID AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
