@@ -147,10 +147,11 @@ func refine(ctx context.Context, tree *filetree.Tree, path string, listed *conte
 	return new(tree.Refined(listed, info)), nil
 }
 
-// checkReadable reads one byte of a file.
+// checkReadable reads one byte of a file, or all of a small one on an FTP server.
 func checkReadable(ctx context.Context, tree *filetree.Tree, path string, size int64) error {
 	req := tree.At(path).Request()
 	req.KeptEncoding = content.AnyEncoding // a range cannot be decoded
+	limit := int64(2)
 	switch {
 	case size == 0:
 	case tree.Scheme.OverHTTP(): // a web server may not support ranges
@@ -159,12 +160,13 @@ func checkReadable(ctx context.Context, tree *filetree.Tree, path string, size i
 		req.Offset = size - 1
 		req.KnownSize = size
 		req.Unversioned = true
+		limit = backend.SmallFile + 1 // a small file may be sent from its start
 	}
 	resp, err := tree.Backend.Open(ctx, req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	_, err = io.Copy(io.Discard, io.LimitReader(resp.Body, 2))
+	_, err = io.Copy(io.Discard, io.LimitReader(resp.Body, limit))
 	return err
 }
