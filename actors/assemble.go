@@ -315,7 +315,7 @@ func (s *System) registryConfig() *shardactor.RegistryConfig {
 func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardactor.Config {
 	cfg := &s.cfg
 	alone := cfg.Peers == nil
-	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.leases, Serves: s.router.Serves}
+	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.leases, Serves: s.router.Serves, Exited: cfg.CommandExited}
 	var watched func(id string) bool
 	if cfg.Siblings != nil {
 		claims.Runs = cfg.Siblings.Runs

@@ -64,6 +64,8 @@ type ProcessConfig struct {
 	Crashed string
 	// Siblings reaches the other processes on the data folder. It is nil if the node is a service.
 	Siblings Siblings
+	// CommandExited reports whether a command on the data folder of a service is known to have ended. It may be nil.
+	CommandExited func(node, incarnation string) bool
 	// Identity tells which jobs the credentials of this process are meant for. It is nil if the node is a service.
 	Identity ends.Identity
 	// Random returns a uniform value in [0,1) for jitter. The default uses math/rand/v2.

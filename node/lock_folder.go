@@ -51,6 +51,16 @@ func folderOfNode(dataDir, name string) string {
 
 func isTaken(folder string) bool { return IsLocked(filepath.Join(folder, lockFile)) }
 
+// hasExited reports whether a node incarnation was the last to lock its node folder, and no longer does. A free lock alone
+// proves nothing to a service, whose state store may belong to another data folder.
+func hasExited(dataDir, name, incarnation string) bool {
+	folder := folderOfNode(dataDir, name)
+	if folder == "" || incarnation == "" {
+		return false
+	}
+	return readHolder(folder).Incarnation == incarnation && !isTaken(folder)
+}
+
 // lockedFolders returns the folders of the nodes that are alive.
 func lockedFolders(dataDir string) []string {
 	folders := []string{dataDir}

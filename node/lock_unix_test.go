@@ -58,3 +58,24 @@ func TestProbeIsNotTakenForAService(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyTheLastHolderOfAFreeLockHasExited(t *testing.T) {
+	dir := t.TempDir()
+	for range 2 { // the second node has a numbered folder
+		running := must[*folderLock](t)(lockNodeFolder(dir, &EmbedConfig{}))
+		defer running.Close()
+		if hasExited(dir, running.name, running.holder.Incarnation) {
+			t.Errorf("%s has exited while it holds its lock", running.name)
+		}
+	}
+	ended := must[*folderLock](t)(lockNodeFolder(dir, &EmbedConfig{}))
+	if err := ended.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if !hasExited(dir, ended.name, ended.holder.Incarnation) {
+		t.Errorf("%s has not exited", ended.name)
+	}
+	if hasExited(dir, ended.name, "other") || hasExited(t.TempDir(), ended.name, ended.holder.Incarnation) {
+		t.Error("a node of another data folder has exited")
+	}
+}

@@ -533,6 +533,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	if !n.role.foreground {
 		cfg.Scopes = n.scopes
+		cfg.CommandExited = func(name, incarnation string) bool { return hasExited(n.cfg.DataDir, name, incarnation) }
 		n.lastSeen.local = !cfg.StoreOverNetwork
 		cfg.OnRenewed = n.lastSeen.setLease
 		cfg.CheckpointFiles = checkpointFolder(filepath.Join(n.cfg.DataDir, checkpointsName))

@@ -21,6 +21,9 @@ type Claims struct {
 	// Runs is nil unless the node has siblings; see router.Siblings. What it knows takes precedence over a lease, so
 	// that a suspended process keeps its records, and a killed one loses them at once.
 	Runs func(node, incarnation string) (runs, known bool)
+	// Exited reports whether the process of a command is known to have ended, so that a service need not wait for its
+	// lease to expire. It may be nil.
+	Exited func(node, incarnation string) bool
 }
 
 // Holds reports whether o wrote a record and has not released it.
@@ -52,6 +55,9 @@ func (c *Claims) MayTake(ctx context.Context, writer Owner) bool {
 		if runs, known := c.Runs(writer.Node, writer.Incarnation); known {
 			return !runs
 		}
+	}
+	if c.Exited != nil && c.Exited(writer.Node, writer.Incarnation) {
+		return true
 	}
 	// A CLI command may share a data folder with a server, and run a transfer in a shard that the ownership table
 	// assigns to the server. If the server took over that record, both processes would run the transfer, so the record

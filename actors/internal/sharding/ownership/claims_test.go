@@ -18,6 +18,7 @@ func TestClaims(t *testing.T) {
 	for _, lease := range []*recordpb.Lease{
 		{Node: "left", Incarnation: "1", Released: true},
 		{Node: "command", Incarnation: "1"},
+		{Node: "killed", Incarnation: "1"},
 		{Node: "server", Incarnation: "1", UsesOwners: true},
 	} {
 		body, err := proto.Marshal(lease)
@@ -41,11 +42,13 @@ func TestClaims(t *testing.T) {
 		"a node that uses the table":  {&recordpb.Owner{Node: "server", Incarnation: "1"}, false, true},
 		"the same, to one without it": {&recordpb.Owner{Node: "server", Incarnation: "1"}, true, false},
 		"a command that may run":      {&recordpb.Owner{Node: "command", Incarnation: "1"}, false, false},
+		"a command that has exited":   {&recordpb.Owner{Node: "killed", Incarnation: "1"}, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			claims := Claims{
 				Node: "here", Alone: tc.alone, Nodes: &Nodes{Records: records},
 				Serves: func(o Owner) bool { return o == member },
+				Exited: func(node, _ string) bool { return node == "killed" },
 			}
 			other := claims.OtherOwner(t.Context(), &recordpb.Envelope{Owner: tc.writer})
 			if taken := other == Nobody; taken != tc.taken {
