@@ -35,7 +35,7 @@ func partnerURL(folder string) string {
 }
 
 // stopMove sends a signal to a move that has copied some of its files.
-func (r *released) stopMove(signal syscall.Signal) {
+func (r *released) stopMove(signal syscall.Signal) *os.ProcessState {
 	r.writeFiles(partnerFolder+"/batch", movedNames...)
 	cmd := r.command(interruptedMove...)
 	if err := cmd.Start(); err != nil {
@@ -45,6 +45,7 @@ func (r *released) stopMove(signal syscall.Signal) {
 	r.awaitFiles(true, "files/moved/a", "files/moved/folder/b")
 	_ = cmd.Process.Signal(signal)
 	_ = cmd.Wait()
+	return cmd.ProcessState
 }
 
 func (r *released) finishMove() {

@@ -247,13 +247,17 @@ func (r *released) interrupt(signal syscall.Signal, dataDir, name string, args .
 	if err := cmd.Start(); err != nil {
 		r.Fatal(err)
 	}
+	r.awaitParts(dataDir, name)
+	_ = cmd.Process.Signal(signal)
+	_ = cmd.Wait()
+}
+
+func (r *released) awaitParts(dataDir, name string) {
 	for !r.hasParts(dataDir, name) {
 		if r.Context().Err() != nil {
 			r.Fatal("no part of " + name + " arrived")
 		}
 	}
-	_ = cmd.Process.Signal(signal)
-	_ = cmd.Wait()
 }
 
 // hasParts reports whether the node of a running command is transferring a file, and has stored parts.

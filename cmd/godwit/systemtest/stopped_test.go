@@ -3,9 +3,13 @@
 package systemtest
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"os/signal"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -13,6 +17,7 @@ import (
 	"godwit/embedded"
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // newStalledWorld returns a folder with a server that never sends the end of a file.
@@ -41,7 +46,47 @@ func TestStoppedWorkStaysPaused_Long(t *testing.T) {
 	}
 }
 
-func TestHangupPausesTheMoveInAnotherCommand_Long(t *testing.T) {
+// The lease of a killed command is still valid when the service starts, and its record says that the transfer is queued or
+// running.
+func TestServiceShowsTheTransferOfAKilledCommandAsPaused(t *testing.T) {
+	speedtest.Full(t)
+	t.Parallel()
+	for name, args := range map[string]func(url string) []string{
+		"download": func(url string) []string { return []string{"get", url, here + "files/copy"} },
+		"upload":   func(url string) []string { return []string{"put", here + "files/source", url} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			speedtest.Linux(t, "/proc")
+			r := &released{T: t, program: "godwit", folder: t.TempDir()}
+			r.writeFiles("files", "source")
+			arrived := make(chan struct{})
+			arrive := sync.OnceFunc(func() { close(arrived) })
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+				if req.Method != http.MethodGet && req.Method != http.MethodPut {
+					w.WriteHeader(http.StatusNotFound)
+					return
+				}
+				_, _ = io.Copy(io.Discard, req.Body)
+				arrive()
+				<-req.Context().Done()
+			}))
+			t.Cleanup(server.Close)
+			cmd := r.command(append(args(server.URL+"/file"), "--data-dir", "data")...)
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+			<-arrived
+			_ = cmd.Process.Kill()
+			_ = cmd.Wait()
+
+			c, stop := r.serve("--data-dir", "data")
+			defer stop(syscall.SIGTERM)
+			r.checkPausedTransfers(c, 1)
+		})
+	}
+}
+
+func TestHangupPausesTheMoveAndNoOtherCommand_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	// Under nohup, commands would inherit that SIGHUP is ignored. They do not inherit a handler.
@@ -49,19 +94,34 @@ func TestHangupPausesTheMoveInAnotherCommand_Long(t *testing.T) {
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
 	r := newStalledWorld(t)
-	host := r.command("get", releasedURL("one"), here+"files/one", "--data-dir", "moves")
-	if err := host.Start(); err != nil {
+	other := r.command("get", releasedURL("one"), here+"files/one", "--data-dir", "moves")
+	if err := other.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer host.Wait()
-	defer host.Process.Kill()
-	r.awaitFiles(true, "moves/node.sock")
-	r.stopMove(syscall.SIGHUP)
+	stopOther := sync.OnceFunc(func() {
+		_ = other.Process.Signal(syscall.SIGINT)
+		_ = other.Wait()
+	})
+	defer stopOther()
+	r.awaitParts("moves", "one")
+
+	if ended := r.stopMove(syscall.SIGHUP); ended.ExitCode() != 130 {
+		t.Errorf("the move ended with %v, want exit code 130 as after Ctrl-C", ended)
+	}
 	var list pb.ListSyncsResponse
 	r.decode(&list, "sync", "ls", "--data-dir", "moves")
-	if len(list.GetSyncs()) != 1 || !list.GetSyncs()[0].GetPaused() {
-		t.Errorf("the syncs are %v", &list)
+	if len(list.GetSyncs()) != 1 {
+		t.Fatalf("the syncs are %v", &list)
 	}
+	move := list.GetSyncs()[0]
+	if move.GetStatus() != pb.Sync_PAUSED || move.GetAttention().GetCode() != string(errcode.WorkInterrupted) {
+		t.Errorf("the move is %v", move)
+	}
+	if !r.hasParts("moves", "one") {
+		t.Error("the download of the other command is not running")
+	}
+	stopOther()
+	r.checkStaysPaused(1)
 }
 
 // checkStaysPaused opens the data folder of a stopped move, which also has some transfers, with an embedded
@@ -85,20 +145,29 @@ func (r *released) checkStaysPaused(transfers int) {
 
 func (r *released) checkPaused(c *client.Client, transfers int) {
 	r.Helper()
-	paused := 0
+	moves := 0
 	for m, err := range c.Syncs(r.Context()) {
 		if err != nil || m.GetStatus() != pb.Sync_PAUSED {
 			r.Errorf("the move is %v, %v", m, err)
 		}
-		paused++
+		moves++
 	}
+	if moves != 1 {
+		r.Errorf("there are %d moves, want 1", moves)
+	}
+	r.checkPausedTransfers(c, transfers)
+}
+
+func (r *released) checkPausedTransfers(c *client.Client, want int) {
+	r.Helper()
+	transfers := 0
 	for t, err := range c.List(r.Context(), &pb.ListTransfersRequest{}) {
 		if err != nil || t.GetStatus() != pb.Transfer_PAUSED {
 			r.Errorf("the transfer is %v, %v", t, err)
 		}
-		paused++
+		transfers++
 	}
-	if paused != 1+transfers {
-		r.Errorf("there are %d records, want a move and %d transfers", paused, transfers)
+	if transfers != want {
+		r.Errorf("there are %d transfers, want %d", transfers, want)
 	}
 }
