@@ -78,11 +78,19 @@ func TestSixtyFourNodes_Long(t *testing.T) {
 	speedtest.Long(t)
 	few := EqualNodes(8)
 	many := EqualNodes(64)
-	for i := range 2 {
-		t.Run(many[i].Name, func(t *testing.T) { wantTraffic(t, simulate(t, few[i]), wantEfficiency(t, many[i], 0.85), 1.5) })
+	cases := []struct {
+		few, many                 Case
+		efficiency, messageFactor float64
+	}{
+		{few[0], many[0], 0.85, 1.5},
+		{few[1], many[1], 0.85, 1.5},
+		{few[2], many[2], 0.8, 2.5}, // with two of these files in one shard, the efficiency would be at most 0.75
 	}
-	// With two of these files in one shard, the efficiency would be at most 0.75.
-	t.Run(many[2].Name, func(t *testing.T) { wantTraffic(t, simulate(t, few[2]), wantEfficiency(t, many[2], 0.8), 2.5) })
+	for _, c := range speedtest.SampleOf(cases) {
+		t.Run(c.many.Name, func(t *testing.T) {
+			wantTraffic(t, simulate(t, c.few), wantEfficiency(t, c.many, c.efficiency), c.messageFactor)
+		})
+	}
 }
 
 func wantTraffic(t *testing.T, few, many simulated, messageFactor float64) {

@@ -93,11 +93,21 @@ func Cases(tb testing.TB, few, integration, long int) int {
 // Sample returns a tenth of the repetitions of a long test, which keeps .ci/run all short. With GODWIT_TEST_SEARCH=1,
 // as in .ci/run search, it returns all of them.
 func Sample(repetitions int) int {
-	if os.Getenv("GODWIT_TEST_SEARCH") == "1" {
+	if isSearch() {
 		return repetitions
 	}
 	return repetitions / 10
 }
+
+// SampleOf is like [Sample] for a few cases that take minutes each. The sample is the last case.
+func SampleOf[T any](cases []T) []T {
+	if isSearch() {
+		return cases
+	}
+	return cases[len(cases)-1:]
+}
+
+func isSearch() bool { return os.Getenv("GODWIT_TEST_SEARCH") == "1" }
 
 // Program returns the path of a program that the test needs. It calls [Full], and [Missing] if
 // the program is not on the PATH.

@@ -1,6 +1,9 @@
 package speedtest
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestTierOf(t *testing.T) {
 	for _, c := range []struct {
@@ -17,5 +20,17 @@ func TestTierOf(t *testing.T) {
 		if got := tierOf(c.integration, c.long); got != c.want {
 			t.Errorf("tag %t, GODWIT_TEST_LONG=%s: tier %d, want %d", c.integration, c.long, got, c.want)
 		}
+	}
+}
+
+func TestOnlyTheSearchRunsAllCases(t *testing.T) {
+	cases := []string{"first", "last"}
+	t.Setenv("GODWIT_TEST_SEARCH", "")
+	if n, sample := Sample(200), SampleOf(cases); n != 20 || !slices.Equal(sample, cases[1:]) {
+		t.Errorf("the samples are %d and %q, want 20 and the last case", n, sample)
+	}
+	t.Setenv("GODWIT_TEST_SEARCH", "1")
+	if n, sample := Sample(200), SampleOf(cases); n != 200 || !slices.Equal(sample, cases) {
+		t.Errorf("the search runs %d and %q, want everything", n, sample)
 	}
 }
