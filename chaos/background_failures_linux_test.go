@@ -403,10 +403,10 @@ func TestUpgradeAfterACrash_Long(t *testing.T) {
 		t.Skip(err)
 	}
 	l.check(err)
-	l.run("godwit get --detach $URL/new")
-	l.awaitHeld("new")
 	l.run(old + " get --detach --then 'echo $GODWIT_STATUS >>ended' $URL/old")
 	l.awaitHeld("old")
+	l.run("godwit get --detach $URL/new")
+	l.awaitHeld("new")
 	l.wantKeepers(2)
 	l.crash()
 	l.release()
