@@ -125,17 +125,40 @@ func (c *failoverCluster) add(group, name string) {
 	c.succeed("get", c.origin.URL("/"+id), filepath.Join(c.root, id), "--id", id, "--completion-group", group, "--detach")
 }
 
-// finish enables a group, and checks its files and whether its event and its result have a warning.
-func (c *failoverCluster) finish(group string, warned bool, names ...string) {
+// missingMembers is the error of a group that was open during a rollback.
+const missingMembers = "members may be missing"
+
+// finish enables a group, and checks that it succeeds, sends its event and has its files.
+func (c *failoverCluster) finish(group string, names ...string) {
 	c.t.Helper()
 	c.succeed("completion", "enable", group)
 	output := c.succeed("completion", "wait", group)
 	event, _ := c.events.Load("/" + group)
 	for _, text := range []string{output, fmt.Sprint(event)} {
-		if !strings.Contains(text, group) || strings.Contains(text, "members may be missing") != warned {
-			c.t.Errorf("group %s, want warning %t: %s", group, warned, text)
+		if !strings.Contains(text, group) || strings.Contains(text, missingMembers) {
+			c.t.Errorf("group %s, want it to succeed: %s", group, text)
 		}
 	}
+	c.wantFiles(group, names...)
+}
+
+// awaitFailure checks that a group fails because of a rollback, and does not send its event.
+func (c *failoverCluster) awaitFailure(group string) {
+	c.t.Helper()
+	c.repeat(func(code int, output string) bool {
+		return code != 0 && strings.Contains(output, missingMembers)
+	}, "completion", "wait", group)
+	c.awaitStatus(missingMembers)
+	if shown := c.succeed("completion", "show", group); !strings.Contains(shown, missingMembers) {
+		c.t.Errorf("completion show lacks the error: %s", shown)
+	}
+	if event, sent := c.events.Load("/" + group); sent {
+		c.t.Errorf("the failed group %s sent its event: %s", group, event)
+	}
+}
+
+func (c *failoverCluster) wantFiles(group string, names ...string) {
+	c.t.Helper()
 	for _, name := range names {
 		matches(c.t, filepath.Join(c.root, group+"-"+name), c.origin.Content())
 	}
@@ -147,7 +170,7 @@ func TestFailoverWithoutLostCommits_Long(t *testing.T) {
 	c.create("open")
 	c.failOver()
 	c.add("open", "b")
-	c.finish("open", false, "a", "b")
+	c.finish("open", "a", "b")
 	if status := c.succeed("status"); strings.Contains(status, "rollback") {
 		t.Errorf("status reports a rollback: %s", status)
 	}
@@ -157,7 +180,7 @@ func TestFailoverWithLostCommits_Long(t *testing.T) {
 	c := newFailoverCluster(t, 3)
 	c.replicateSynchronously()
 	c.create("before")
-	c.finish("before", false, "a")
+	c.finish("before", "a")
 	c.create("open")
 	c.sql(c.first, "ALTER SYSTEM RESET synchronous_standby_names", "SELECT pg_reload_conf()")
 	c.sql(c.second, "ALTER SYSTEM SET primary_conninfo = ''", "SELECT pg_reload_conf()")
@@ -165,12 +188,11 @@ func TestFailoverWithLostCommits_Long(t *testing.T) {
 	c.add("open", "lost")
 	c.failOver()
 	c.add("open", "c")
-	c.awaitStatus("members may be missing")
-	if shown := c.succeed("completion", "show", "open"); !strings.Contains(shown, "members may be missing") {
-		t.Errorf("completion show has no warning: %s", shown)
-	}
-	c.finish("open", true, "a", "c")
-	c.finish("before", false)
+	c.awaitStatus("rollback detected")
+	c.succeed("completion", "enable", "open")
+	c.awaitFailure("open")
+	c.wantFiles("open", "a", "c")
+	c.finish("before")
 
 	for _, n := range c.nodes {
 		n.Kill()
@@ -179,9 +201,9 @@ func TestFailoverWithLostCommits_Long(t *testing.T) {
 		n.run(client.Config{})
 	}
 	c.awaitStatus("rollback detected")
-	c.finish("open", true)
+	c.awaitFailure("open")
 	c.create("after")
-	c.finish("after", false, "a")
+	c.finish("after", "a")
 }
 
 // contents returns a hash of all records on a server.
@@ -201,13 +223,13 @@ func TestFormerPrimaryReturns_Long(t *testing.T) {
 	c.add("open", "c")
 	c.nodes[0].Kill()
 	c.nodes[0].run(client.Config{})
-	c.finish("open", false, "a", "b", "c")
+	c.finish("open", "a", "b", "c")
 
 	c.second.Crash()
 	c.awaitStatus("former primary")
 	postgrestest.Check(t, c.second.Start())
 	c.create("after")
-	c.finish("after", false, "a")
+	c.finish("after", "a")
 	if c.contents(c.first) != before {
 		t.Error("nodes wrote to the former primary")
 	}
@@ -224,7 +246,7 @@ func TestStandbyIsPromotedByMistake_Long(t *testing.T) {
 	c.nodes[0].run(client.Config{})
 	c.add("open", "c")
 	c.sql(c.first, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'godwit'")
-	c.finish("open", false, "a", "b", "c")
+	c.finish("open", "a", "b", "c")
 	if c.contents(c.second) != before {
 		t.Error("nodes wrote to the promoted standby")
 	}
