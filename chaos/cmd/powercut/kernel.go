@@ -15,7 +15,7 @@ import (
 )
 
 // drivers are the kernel modules that the guest needs. A module without a file is assumed to be built in.
-var drivers = []string{"virtio_pci", "virtio_blk", "crc32c_generic", "ext4", "vfat", "nls_cp437", "nls_ascii"}
+var drivers = []string{"virtio_pci", "virtio_blk", "crc32c_generic", "ext4", "vfat", "nls_cp437", "nls_ascii", "tcp_diag"}
 
 // xzMagic is the magic number at the start of an xz stream.
 var xzMagic = []byte("\xfd7zXZ\x00")
