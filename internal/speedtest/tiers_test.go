@@ -26,11 +26,11 @@ func TestTierOf(t *testing.T) {
 func TestOnlyTheSearchRunsAllCases(t *testing.T) {
 	cases := []string{"first", "last"}
 	t.Setenv("GODWIT_TEST_SEARCH", "")
-	if n, sample := Sample(200), SampleOf(cases); n != 20 || !slices.Equal(sample, cases[1:]) {
-		t.Errorf("the samples are %d and %q, want 20 and the last case", n, sample)
+	if Sample(200) != 20 || !slices.Equal(SampleOf(cases), cases[1:]) {
+		t.Errorf("the samples are %d and %q, want 20 and the last case", Sample(200), SampleOf(cases))
 	}
 	t.Setenv("GODWIT_TEST_SEARCH", "1")
-	if n, sample := Sample(200), SampleOf(cases); n != 200 || !slices.Equal(sample, cases) {
-		t.Errorf("the search runs %d and %q, want everything", n, sample)
+	if Sample(200) != 200 || !slices.Equal(SampleOf(cases), cases) {
+		t.Errorf("the search runs %d and %q, want everything", Sample(200), SampleOf(cases))
 	}
 }
