@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/syncs/plan"
@@ -189,10 +190,12 @@ func (m *machine) acknowledge(ev Acknowledge) {
 	if announced && (ev.Run == 0 || ev.Run == last.Number) {
 		seen = m.attentionWarnings(last)
 		last.Acknowledged = m.Now.UTC()
-		// A user who acknowledges a failure was not asked about extra files. But with --ignore-errors, runs may always
-		// have failures, and the extra files would block all deletions.
-		acceptsFailures := m.Spec.IgnoreErrors && ev.Run == 0
-		asked := last.Status == StatusHeld || acceptsFailures
+		// A user who acknowledges a failure decides about extra files only if the run asked about them, or with
+		// --ignore-errors, where runs may always have failures. A command that has printed a failure acknowledges that
+		// run by its number, which decides nothing.
+		question := unclaimedReason(&m.Spec, last)
+		answersFailure := ev.Run == 0 && (m.Spec.IgnoreErrors || strings.Contains(last.Reason, question))
+		asked := last.Status == StatusHeld || answersFailure
 		if asked && last.Cursor.Findings.Unclaimed > 0 {
 			m.Extras = plan.ExtrasKept
 		}

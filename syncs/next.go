@@ -35,9 +35,9 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	if reason == plan.EmptySource && spec.Filter.Restricts() {
 		reason = "no source files match the filter"
 	}
-	if n := run.Cursor.Findings.Unclaimed; n > 0 && decision != plan.Refused {
+	if run.Cursor.Findings.Unclaimed > 0 && decision != plan.Refused {
 		decision = plan.Held
-		reason = strings.TrimPrefix(reason+"; "+plan.UnclaimedReason(namespace.Plain(spec.Name), n), "; ")
+		reason = strings.TrimPrefix(reason+"; "+unclaimedReason(spec, run), "; ")
 		advice = "fix the errors"
 	}
 	if decision == plan.Refused && !spec.IgnoreErrors {
@@ -79,6 +79,11 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 		reason += "; " + advice + " to free space for the failed files"
 	}
 	return "", StatusIncomplete, "nothing was deleted: " + reason
+}
+
+// unclaimedReason returns the part of a run's reason that asks the user to decide about extra files.
+func unclaimedReason(spec *plan.Spec, run *Run) string {
+	return plan.UnclaimedReason(namespace.Plain(spec.Name), run.Cursor.Findings.Unclaimed)
 }
 
 // nextFinalStep returns the next post-copy step that has work to do, or "" if there is none.

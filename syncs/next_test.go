@@ -46,3 +46,28 @@ func TestRefusedDeletionsNameTheWayOut(t *testing.T) {
 		}
 	}
 }
+
+func TestAcknowledgedFailureKeepsExtraFilesOnlyIfItAsked(t *testing.T) {
+	for name, tc := range map[string]struct {
+		blocked int64
+		ack     Acknowledge
+		want    plan.Extras
+	}{
+		"a file waits for the deletions":    {blocked: 1, want: plan.ExtrasKept},
+		"a command has printed the failure": {blocked: 1, ack: Acknowledge{Run: 1}, want: plan.ExtrasMarked},
+		"another failure":                   {want: plan.ExtrasMarked},
+	} {
+		run := Run{Number: 1, Step: plan.StepRetry, Counts: plan.Counts{Blocked: tc.blocked, Deletable: plan.Amount{Files: 2}}}
+		run.Counts.Done[plan.Failed].Files = 1
+		run.Cursor.Listed = plan.Listed{Source: 1, Destination: 2}
+		run.Cursor.Findings.Unclaimed = 1
+		var m machine
+		m.Extras = plan.ExtrasMarked
+		_, run.Status, run.Reason = Next(&m.Spec, &run)
+		m.Runs = []Run{run}
+		m.acknowledge(tc.ack)
+		if run.Status != StatusIncomplete || m.Extras != tc.want {
+			t.Errorf("%s: got %s with extras %q, want %s with %q", name, run.Status, m.Extras, StatusIncomplete, tc.want)
+		}
+	}
+}

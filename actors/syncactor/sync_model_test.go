@@ -113,6 +113,13 @@ func TestSyncModelWithUnrecordedCopy(t *testing.T) {
 	}
 }
 
+// The first run with --delete asks about foreign files, and fails a file that needs the deletion of an old copy. Once
+// the user has acknowledged the foreign files, the next run must complete.
+func TestSyncModelWithExtraFilesAndBlockedCopy(t *testing.T) {
+	t.Parallel()
+	playSeed(t, 1329, func(r *randomCase) { newModelCase(r).play() })
+}
+
 // playCases plays random cases, and returns their number.
 func playCases(t *testing.T, play func(*randomCase)) int {
 	cases := speedtest.Cases(t, 4, 100, speedtest.Sample(20_000))
@@ -501,11 +508,17 @@ func (c *modelCase) execute(dry bool, steps int64) syncs.Run {
 	if err == nil {
 		number = state.Requested().Number
 	}
+	acknowledgments := 0
 	for approved := false; err == nil; state, err = sys.Syncs().Get(ctx, "s") {
 		run := state.Numbered(number)
 		switch {
-		case run.Status == syncs.StatusHeld && run.Cursor.Findings.Unclaimed > 0: // the user keeps the foreign files
-			if _, err = sys.Syncs().Acknowledge(ctx, "s", number); err == nil {
+		case !dry && strings.Contains(run.Reason, "'godwit sync ack s'"): // the user keeps the foreign files
+			// An acknowledgment that precedes the run's notifications has no effect, so it may take several.
+			acknowledgments++
+			if acknowledgments > 10 {
+				c.fail("the sync keeps asking: %s", run.Reason)
+			}
+			if _, err = sys.Syncs().Acknowledge(ctx, "s", 0); err == nil {
 				state, err = sys.Syncs().Create(ctx, c.settings(dry), true, true)
 			}
 			if err == nil {
