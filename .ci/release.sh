@@ -155,7 +155,7 @@ run_bench() {
 }
 
 # release builds the release twice, compares the bytes, and installs and uses its files outside the checkout.
-# RELEASE_TARGETS may select fewer targets, which must include that of this machine.
+# It builds for this machine, and in the search for all targets. RELEASE_TARGETS may name others besides this machine's.
 release() {
 	local -x PATH=$python_tools:$PATH
 	local dist=$work/dist version targets
@@ -164,7 +164,7 @@ release() {
 		return
 	fi
 	version=$(deploy/version.sh)
-	read -ra targets <<<"${RELEASE_TARGETS:-}"
+	read -ra targets <<<"${RELEASE_TARGETS:-$(sample "linux/$(go env GOARCH)" '')}"
 	deploy/release.sh "$dist" "${targets[@]}"
 	(umask 077 && TZ=EAST-14 LC_ALL=C.UTF-8 TMPDIR=$work deploy/release.sh "$dist-again" "${targets[@]}" >/dev/null)
 	diff -r "$dist" "$dist-again"

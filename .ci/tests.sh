@@ -70,7 +70,7 @@ servers() {
 	install_object_stores
 	install_sign_in_proxy
 	install_from_debian /usr/bin/node:nodejs # a task's command under the systemd unit
-	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
+	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | folders_of)
 	mapfile -t packages <<<"$list"
 	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' -skip '^Test(ManyHistories|ManyTransfers|Cluster)_Long$' \
 		"${packages[@]}" ./storage/backend/{ftp,web,webdav}
@@ -83,42 +83,35 @@ chaos_more() {
 	run_chaos -scenario postgres -duration 12s -pause 700ms -transfers 10 -size 4194304
 }
 
-# race_full runs the race detector on all packages, except those that only start processes or have no goroutines.
-race_full() {
+# race_more runs the race detector on every package that starts goroutines, without the tag integration.
+race_more() {
 	local list packages
-	local processes='/(bench|chaos|deploy|docs|examples|uitest)' no_goroutines='^godwit/(internal/repotest|transfer|syncs(/batch|/filter|/plan)?$)'
-	list=$(go list -tags integration ./... | grep -vE -e "$processes" -e "$no_goroutines")
+	list=$(git grep --untracked -lE '^\s*go [a-z]|\.Go\(' -- '*.go' ':!*_test.go' ':!bench' ':!chaos' ':!examples' | folders_of)
 	mapfile -t packages <<<"$list"
-	go_test_race -tags integration -timeout 1h "${packages[@]}"
+	go_test_race -p 3 "${packages[@]}"
 	# These long tests make concurrent calls.
 	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
 }
 
-# long runs the remaining long tests, and the long forms of other tests.
-# The property tests run separately, because they use all cores and the nodes of other tests would lose their leases.
+# long runs the long tests that the step servers omits.
 long() {
-	local list packages no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
 	report_missing_rights
 	[[ $(git rev-parse --is-shallow-repository) == false ]] || skipped 'the tests of earlier releases, which need a full clone'
 	install_object_stores
-	list=$(go list -tags integration ./chaos/... | grep -v /protocols)
-	mapfile -t packages <<<"$list"
-	long_tier go test -tags integration -timeout 40m -skip "BugsAreSeen|^Test($no_long_form)\$" "${packages[@]}"
+	long_tier go_test -tags integration -timeout 40m -run '_Long$' -skip BugsAreSeen ./chaos ./chaos/{nodes,scaleout}
 	install_fake_gcs
-	long_tier go test -tags integration -run '_Long$' ./storage/backend/gcs
-	long_tier go test -tags integration -run '^TestSuite//Move' ./storage/backend/...
-	many_cases -v ./chaos/protocols
-	many_cases -run 'TestRoutes|TestMoveRemovesOnly|TestMovesOfOtherTools' ./cmd/godwit/systemtest
-	many_cases -run TestCompletionModel ./cmd/godwit/internal/groups
-	many_cases -run 'OutlastsEachKindOfPlace|WaitingTransfersShareOneProbe' ./node/systemtest
-	many_cases -p 1 -run '^Test(ManyHistories_Long|ManyTransfers_Long|WarmSetUnchanged)$' ./actors/internal/sharding/ownership ./node/systemtest ./node/api/ui/uitest
+	long_tier go_test -tags integration -run '_Long$' ./storage/backend/gcs
+	many_cases -p 1 -run '^Test(ManyHistories|ManyTransfers)_Long$' ./actors/internal/sharding/ownership ./node/api/ui/uitest
 }
 
 # model runs random cases against the models of a sync, a move and a feed, in virtual time.
 model() { many_cases -parallel 4 -v -run '^Test((Sync|Move|Feed)Model$|WaitingModel)' ./actors/syncactor; }
 
+# protocols runs random cases against the properties of each protocol's client.
+protocols() { many_cases -v ./chaos/protocols; }
+
 # simulation injects 100 faults for each seed in virtual time.
-simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seed "$(seed)" -seeds "$(sample 6 30)"; }
+simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seed "$(seed)" -seeds "$(sample 3 30)"; }
 
 # seeded plants bugs, which the simulation or the property tests must find.
 seeded() { many_cases -v -run BugsAreSeen ./chaos; }
@@ -130,7 +123,7 @@ power_cuts() {
 		return
 	fi
 	install_power_cuts
-	go run ./chaos/cmd/powercut -kernel "$kernel_dir" -seed "$(seed)"
+	go run ./chaos/cmd/powercut -kernel "$kernel_dir" -seed "$(seed)" -jobs "$(sample get,sync,move-from,damaged '')"
 }
 
 # airflow runs the example operator under a real scheduler and triggerer.
@@ -149,6 +142,28 @@ random_tests() {
 	list=$(go list -tags integration -f "$template" ./... | sed -n '\|/chaos[/ ]|d; s| [^ ]*/internal/seedtest$||p' | sort -u)
 	mapfile -t packages <<<"$list"
 	go_test -tags integration -count 1 -timeout 30m "${packages[@]}" # the test cache ignores the seed
+}
+
+# long_forms runs all cases of the tests of which the gate runs a few.
+# The property tests run separately, because they use all cores and the nodes of other tests would lose their leases.
+long_forms() {
+	local no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
+	report_missing_rights
+	install_object_stores
+	long_tier go_test -tags integration -timeout 40m -skip "_Long\$|^Test($no_long_form)\$" ./chaos
+	long_tier go_test -tags integration -run '^TestSuite//Move' ./storage/backend/...
+	many_cases -run 'TestRoutes|TestMoveRemovesOnly|TestMovesOfOtherTools' ./cmd/godwit/systemtest
+	many_cases -run TestCompletionModel ./cmd/godwit/internal/groups
+	many_cases -run 'OutlastsEachKindOfPlace|WaitingTransfersShareOneProbe|^TestWarmSetUnchanged$' ./node/systemtest
+}
+
+# race_full runs the race detector on all packages, except those that only start processes or have no goroutines.
+race_full() {
+	local list packages
+	local processes='/(bench|chaos|deploy|docs|examples|uitest)' no_goroutines='^godwit/(internal/repotest|transfer|syncs(/batch|/filter|/plan)?$)'
+	list=$(go list -tags integration ./... | grep -vE -e "$processes" -e "$no_goroutines")
+	mapfile -t packages <<<"$list"
+	go_test_race -tags integration -timeout 1h "${packages[@]}"
 }
 
 # fuzz runs each fuzz target for FUZZ_TIME.
@@ -180,6 +195,9 @@ seed() { echo "${GODWIT_TEST_SEED:-1}"; }
 
 # sample prints its first argument, or in the search its second.
 sample() { if [[ ${GODWIT_TEST_SEARCH:-} == 1 ]]; then echo "$2"; else echo "$1"; fi; }
+
+# folders_of reads paths of files, and prints their folders as arguments for go test.
+folders_of() { sed 's|^|./|; s|/[^/]*$||' | sort -u; }
 
 run_chaos() { go run ./chaos/cmd/chaos -seed "$(seed)" "$@"; }
 

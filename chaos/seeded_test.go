@@ -214,7 +214,7 @@ func buildSeeded(t *testing.T, pkg string, command ...string) string {
 func TestSimulatedBugsAreSeen_Long(t *testing.T) {
 	speedtest.Long(t)
 	program := buildSeeded(t, "./cmd/chaos", "build")
-	for _, name := range slices.Sorted(maps.Keys(simulatedBugs)) {
+	for _, name := range speedtest.SampleOf(slices.Sorted(maps.Keys(simulatedBugs)), 7) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			bug := simulatedBugs[name]
@@ -252,11 +252,11 @@ func TestSimulatedBugsAreSeen_Long(t *testing.T) {
 func TestProtocolBugsAreSeen_Long(t *testing.T) {
 	speedtest.Long(t)
 	program := buildSeeded(t, "./protocols", "test", "-c", "-tags=integration", "-vet=off")
-	for name, subject := range protocolBugs {
+	for _, name := range speedtest.SampleOf(slices.Sorted(maps.Keys(protocolBugs)), 1) {
 		t.Run(name, func(t *testing.T) {
-			cmd := exec.CommandContext(t.Context(), program, "-test.run", "Property/"+subject, "-cases", "2000")
+			cmd := exec.CommandContext(t.Context(), program, "-test.run", "Property/"+protocolBugs[name], "-cases", "2000")
 			cmd.Dir = "protocols"
-			cmd.Env = append(cmd.Environ(), bugVariable+"="+name)
+			cmd.Env = append(cmd.Environ(), bugVariable+"="+name, "GODWIT_TEST_SEED=1")
 			out, err := cmd.CombinedOutput()
 			if err == nil || !strings.Contains(string(out), "success with") {
 				t.Errorf("the bug was not seen: %v\n%s", err, out)
@@ -269,7 +269,7 @@ func TestMoveBugsAreSeen_Long(t *testing.T) {
 	speedtest.Long(t)
 	program := buildSeeded(t, "../actors/syncactor", "test", "-c", "-tags=integration", "-vet=off")
 	violation := regexp.MustCompile(`GODWIT_TEST_SEED=\d+: (.* is lost|an event names .*)`)
-	for _, name := range moveBugs {
+	for _, name := range speedtest.SampleOf(moveBugs, 1) {
 		t.Run(name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), program, "-test.run", "TestMoveModel$")
 			cmd.Dir = "../actors/syncactor"

@@ -82,7 +82,7 @@ func (v *versions) url(name string) string { return "file://" + filepath.Join(v.
 // TestOldReleasesAreRefused_Long mixes this version with the releases before the last.
 func TestOldReleasesAreRefused_Long(t *testing.T) {
 	speedtest.Long(t)
-	for _, commit := range speedtest.SampleOf(nodes.RefusedReleases) {
+	for _, commit := range speedtest.SampleOf(nodes.RefusedReleases, 1) {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
 			v := startRelease(t, commit, 2)

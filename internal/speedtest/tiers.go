@@ -99,12 +99,12 @@ func Sample(repetitions int) int {
 	return repetitions / 10
 }
 
-// SampleOf is like [Sample] for a few cases that take minutes each. The sample is the last case.
-func SampleOf[T any](cases []T) []T {
+// SampleOf is like [Sample] for a few slow cases. The sample is the last n of them.
+func SampleOf[T any](cases []T, n int) []T {
 	if isSearch() {
 		return cases
 	}
-	return cases[len(cases)-1:]
+	return cases[len(cases)-n:]
 }
 
 func isSearch() bool { return os.Getenv("GODWIT_TEST_SEARCH") == "1" }

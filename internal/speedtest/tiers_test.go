@@ -26,11 +26,11 @@ func TestTierOf(t *testing.T) {
 func TestOnlyTheSearchRunsAllCases(t *testing.T) {
 	cases := []string{"first", "last"}
 	t.Setenv("GODWIT_TEST_SEARCH", "")
-	if Sample(200) != 20 || !slices.Equal(SampleOf(cases), cases[1:]) {
-		t.Errorf("the samples are %d and %q, want 20 and the last case", Sample(200), SampleOf(cases))
+	if Sample(200) != 20 || !slices.Equal(SampleOf(cases, 1), cases[1:]) {
+		t.Errorf("the samples are %d and %q, want 20 and the last case", Sample(200), SampleOf(cases, 1))
 	}
 	t.Setenv("GODWIT_TEST_SEARCH", "1")
-	if Sample(200) != 200 || !slices.Equal(SampleOf(cases), cases) {
-		t.Errorf("the search runs %d and %q, want everything", Sample(200), SampleOf(cases))
+	if Sample(200) != 200 || !slices.Equal(SampleOf(cases, 1), cases) {
+		t.Errorf("the search runs %d and %q, want everything", Sample(200), SampleOf(cases, 1))
 	}
 }

@@ -43,11 +43,15 @@ func run(args []string) (int, error) {
 	cuts := flags.Int("cuts", 0, "minimum number of cuts (default: cut each job on each file system during and after its work)")
 	seed := flags.Uint64("seed", 1, "seed of the moments of the cuts")
 	systems := flags.String("fs", "ext4,vfat", "file systems to test")
-	names := flags.String("jobs", strings.Join(jobNames(), ","), "jobs to test")
+	names := flags.String("jobs", "", "jobs to test (default: "+strings.Join(jobNames(), ",")+")")
 	if err := flags.Parse(args); err != nil {
 		return 2, nil // the flag package has printed the error
 	}
-	targets, err := selectTargets(strings.Split(*systems, ","), strings.Split(*names, ","))
+	selected := jobNames()
+	if *names != "" {
+		selected = strings.Split(*names, ",")
+	}
+	targets, err := selectTargets(strings.Split(*systems, ","), selected)
 	if err != nil {
 		return 2, err
 	}
