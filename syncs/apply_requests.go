@@ -2,6 +2,7 @@ package syncs
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/syncs/plan"
@@ -376,6 +377,8 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 	case last != nil && ev.Run != 0 && ev.Run != last.Number:
 		return m.refuse(errcode.State, "only the last run can be approved; review its deletions")
 	case last != nil && m.Work.Approved: // repeated request
+	case last != nil && last.Status == StatusIncomplete && strings.HasPrefix(last.Reason, nothingDeleted):
+		return m.refuse(errcode.State, "the last run is incomplete, so it cannot be approved; "+last.Reason)
 	case last == nil || last.Status != StatusHeld || m.Work.Announce:
 		return m.refuse(errcode.State, "no deletions are awaiting approval")
 	default:

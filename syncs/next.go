@@ -9,6 +9,9 @@ import (
 	"godwit/transfer/request"
 )
 
+// nothingDeleted starts the reason of an incomplete run that skipped its deletions.
+const nothingDeleted = "nothing was deleted: "
+
 // Next decides what a run does after finishing its current step. It returns either the next step, or "" along with the
 // run's final status and reason.
 func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason string) {
@@ -78,7 +81,7 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	case decision == plan.Held:
 		reason += "; " + advice + " to free space for the failed files"
 	}
-	return "", StatusIncomplete, "nothing was deleted: " + reason
+	return "", StatusIncomplete, nothingDeleted + reason
 }
 
 // unclaimedReason returns the part of a run's reason that asks the user to decide about extra files.

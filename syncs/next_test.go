@@ -71,3 +71,16 @@ func TestAcknowledgedFailureKeepsExtraFilesOnlyIfItAsked(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusedApprovalOfAnIncompleteRunNamesTheWayOut(t *testing.T) {
+	run := Run{Number: 1, Step: plan.StepRetry, Counts: plan.Counts{Blocked: 1, Deletable: plan.Amount{Files: 2}}}
+	run.Counts.Done[plan.Failed].Files = 1
+	run.Cursor.Listed = plan.Listed{Source: 1, Destination: 2}
+	run.Cursor.Findings.Unclaimed = 1
+	var m machine
+	_, run.Status, run.Reason = Next(&m.Spec, &run)
+	m.Runs = []Run{run}
+	if err := m.approve(Approve{}); err == nil || !strings.Contains(err.Message, "godwit sync ack") {
+		t.Errorf("got %v, want a refusal that names 'godwit sync ack'", err)
+	}
+}
