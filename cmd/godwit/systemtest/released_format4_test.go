@@ -33,7 +33,8 @@ const teamRoot = "files/ml/"
 
 func (r *released) writeSyncs() {
 	r.writeFiles("indexed/source", "a", "folder/b", "folder/removed")
-	r.writeFiles("indexed/copy", "foreign")
+	r.must(indexedSync...)
+	r.writeFiles("indexed/copy", "foreign") // a first run would ask whether to delete it
 	r.must(indexedSync...)
 
 	r.writeFile("origin.secret", releasedToken)

@@ -86,6 +86,9 @@ func TestReleasedState(t *testing.T) {
 		if r.has("fields10") {
 			r.finishFields10()
 		}
+		if r.has("fields11") {
+			r.finishFields11()
+		}
 		r.server.mu.Lock()
 		defer r.server.mu.Unlock()
 		if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
@@ -111,6 +114,7 @@ func forEachRelease(t *testing.T, folder string, test func(*released)) {
 		t.Run(strings.TrimSuffix(filepath.Base(archive), ".tar.gz"), func(t *testing.T) {
 			r := newReleased(t, program, false)
 			r.unpack(archive)
+			r.moveClaims() // the name of a claim has the ID of its user
 			test(r)
 		})
 	}
@@ -216,10 +220,12 @@ func TestWriteReleasedState(t *testing.T) {
 	r.writeFormat14()
 	r.writeFields()
 	r.writeFields10()
+	r.writeFields11()
 	address, stop := r.startNode("--data-dir", "inbox")
 	r.createInbox(address)
 	r.fillInbox(address)
 	stop(syscall.SIGKILL)
+	r.moveClaims() // an archive must not identify the machine that wrote it
 	r.pack("../testdata/released/new.tar.gz")
 }
 
@@ -362,7 +368,8 @@ func (r *released) pack(name string) {
 	compressed, _ := gzip.NewWriterLevel(archive, gzip.BestCompression)
 	written := tar.NewWriter(compressed)
 	err = filepath.WalkDir(r.folder, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type() == fs.ModeSocket {
+		// The reserve of a data folder only occupies disk space, with bytes that cannot be compressed.
+		if err == nil && (d.Type() == fs.ModeSocket || d.Name() == "reserve") {
 			err = os.Remove(path)
 		}
 		return err
