@@ -93,12 +93,12 @@ race_more() {
 	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
 }
 
-# long runs the long tests that the step servers omits.
+# long runs the long tests that the step servers omits, except the simulation of 64 nodes.
 long() {
 	report_missing_rights
 	[[ $(git rev-parse --is-shallow-repository) == false ]] || skipped 'the tests of earlier releases, which need a full clone'
 	install_object_stores
-	long_tier go_test -tags integration -timeout 40m -run '_Long$' -skip BugsAreSeen ./chaos ./chaos/{nodes,scaleout}
+	long_tier go_test -tags integration -timeout 40m -run '_Long$' -skip BugsAreSeen ./chaos ./chaos/nodes
 	install_fake_gcs
 	long_tier go_test -tags integration -run '_Long$' ./storage/backend/gcs
 	many_cases -p 1 -run '^Test(ManyHistories|ManyTransfers)_Long$' ./actors/internal/sharding/ownership ./node/api/ui/uitest
@@ -153,6 +153,7 @@ long_forms() {
 	long_tier go_test -tags integration -timeout 40m -skip "_Long\$|^Test($no_long_form)\$" ./chaos
 	long_tier go_test -tags integration -run '^TestSuite//Move' ./storage/backend/...
 	many_cases -run 'TestRoutes|TestMoveRemovesOnly|TestMovesOfOtherTools' ./cmd/godwit/systemtest
+	many_cases -run '_Long$' ./chaos/scaleout
 	many_cases -run TestCompletionModel ./cmd/godwit/internal/groups
 	many_cases -run 'OutlastsEachKindOfPlace|WaitingTransfersShareOneProbe|^TestWarmSetUnchanged$' ./node/systemtest
 }

@@ -86,7 +86,7 @@ func TestSixtyFourNodes_Long(t *testing.T) {
 		{few[1], many[1], 0.85, 1.5},
 		{few[2], many[2], 0.8, 2.5}, // with two of these files in one shard, the efficiency would be at most 0.75
 	}
-	for _, c := range speedtest.SampleOf(cases, 1) {
+	for _, c := range cases {
 		t.Run(c.many.Name, func(t *testing.T) {
 			wantTraffic(t, simulate(t, c.few), wantEfficiency(t, c.many, c.efficiency), c.messageFactor)
 		})
