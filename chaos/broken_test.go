@@ -4,6 +4,7 @@ package chaos
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"godwit/chaos/nodes"
@@ -24,13 +25,16 @@ func wantHeld(t *testing.T, r MixReport, promises ...string) {
 	}
 }
 
+// sampleOfBrokenNemeses omits wrong clocks: processes cannot have them, and on all nodes they would agree.
+func sampleOfBrokenNemeses() []Nemesis {
+	withoutClocks := slices.DeleteFunc(slices.Clone(brokenNemeses), func(n Nemesis) bool { return n.Needs&needClocks != 0 })
+	return speedtest.SampleOf(withoutClocks, 2)
+}
+
 // TestBrokenNode_Long breaks one of three processes under transfers, syncs and an inbox.
 func TestBrokenNode_Long(t *testing.T) {
 	speedtest.Long(t)
-	for _, n := range brokenNemeses {
-		if n.Needs&needClocks != 0 {
-			continue
-		}
+	for _, n := range sampleOfBrokenNemeses() {
 		t.Run(n.Kind, func(t *testing.T) {
 			t.Parallel()
 			o := brokenForGood(n.Kind)
@@ -71,10 +75,7 @@ func breakableNetwork(t *testing.T, size int) *nodes.Network {
 // TestAllNodesBroken_Long gives all simulated nodes the same fault for ten minutes.
 func TestAllNodesBroken_Long(t *testing.T) {
 	speedtest.Long(t)
-	for _, n := range brokenNemeses {
-		if n.Needs&needClocks != 0 {
-			continue // the clocks of the nodes would agree
-		}
+	for _, n := range sampleOfBrokenNemeses() {
 		t.Run(n.Kind, func(t *testing.T) {
 			t.Parallel()
 			o := brokenMix(n.Kind)

@@ -32,7 +32,7 @@ func TestRandomCommands(t *testing.T) { runRandomCommands(t, 3, 2*time.Second) }
 // TestRandomCommands_Long also suspends commands for longer than a lease lasts.
 func TestRandomCommands_Long(t *testing.T) {
 	speedtest.Long(t)
-	runRandomCommands(t, 25, 10*time.Second)
+	runRandomCommands(t, speedtest.Sample(30), 10*time.Second)
 }
 
 const (

@@ -183,7 +183,7 @@ func TestKillGetToPipe_Long(t *testing.T) {
 	speedtest.Long(t)
 	random := rand.New(rand.NewPCG(132, 1))
 	victims := []string{"command", "reader", "node", "command", "interrupt"}
-	for i := range 50 {
+	for i := range speedtest.Sample(100) {
 		victim := victims[i%len(victims)]
 		at := 1 + random.Int64N(pipedSize-mib)
 		hasChecksum := random.IntN(2) == 0
