@@ -93,12 +93,15 @@ race_more() {
 	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
 }
 
-# long runs the long tests that the step servers omits, except the simulation of 64 nodes.
+# The long tests of package chaos that run in virtual time.
+readonly simulated_tests='^Test(SimulatedExpiry|SimulatedMaintenanceDay|AllNodesBroken)_Long$'
+
+# long runs the long tests that the step servers omits, except the simulations.
 long() {
 	report_missing_rights
 	[[ $(git rev-parse --is-shallow-repository) == false ]] || skipped 'the tests of earlier releases, which need a full clone'
 	install_object_stores
-	long_tier go_test -tags integration -timeout 40m -run '_Long$' -skip BugsAreSeen ./chaos ./chaos/nodes
+	long_tier go_test -tags integration -timeout 40m -run '_Long$' -skip "BugsAreSeen|$simulated_tests" ./chaos ./chaos/nodes
 	install_fake_gcs
 	long_tier go_test -tags integration -run '_Long$' ./storage/backend/gcs
 	many_cases -p 1 -run '^Test(ManyHistories|ManyTransfers)_Long$' ./actors/internal/sharding/ownership ./node/api/ui/uitest
@@ -110,8 +113,11 @@ model() { many_cases -parallel 4 -v -run '^Test((Sync|Move|Feed)Model$|WaitingMo
 # protocols runs random cases against the properties of each protocol's client.
 protocols() { many_cases -v ./chaos/protocols; }
 
-# simulation injects 100 faults for each seed in virtual time.
-simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seed "$(seed)" -seeds "$(sample 3 30)"; }
+# simulation injects 100 faults for each seed in virtual time, and then runs the simulations of particular scenarios.
+simulation() {
+	go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seed "$(seed)" -seeds "$(sample 2 30)"
+	many_cases -run "$simulated_tests" ./chaos
+}
 
 # seeded plants bugs, which the simulation or the property tests must find.
 seeded() { many_cases -v -run BugsAreSeen ./chaos; }
