@@ -63,14 +63,14 @@ race() { go_test_race -p 3 "${race_packages[@]}"; }
 
 # Before a release
 
-# servers runs the long tests that mostly wait for real servers. The step long runs the others.
+# servers runs the long tests that mostly wait for real servers.
 servers() {
 	local list packages
 	report_missing_rights
 	install_object_stores
 	install_sign_in_proxy
 	install_from_debian /usr/bin/node:nodejs # a task's command under the systemd unit
-	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | folders_of)
+	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
 	mapfile -t packages <<<"$list"
 	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' -skip '^Test(ManyHistories|ManyTransfers|Cluster)_Long$' \
 		"${packages[@]}" ./storage/backend/{ftp,web,webdav}
@@ -83,20 +83,10 @@ chaos_more() {
 	run_chaos -scenario postgres -duration 12s -pause 700ms -transfers 10 -size 4194304
 }
 
-# race_more runs the race detector on every package that starts goroutines, without the tag integration.
-race_more() {
-	local list packages
-	list=$(git grep --untracked -lE '^\s*go [a-z]|\.Go\(' -- '*.go' ':!*_test.go' ':!bench' ':!chaos' ':!examples' | folders_of)
-	mapfile -t packages <<<"$list"
-	go_test_race -p 3 "${packages[@]}"
-	# These long tests make concurrent calls.
-	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
-}
-
 # The long tests of package chaos that run in virtual time.
 readonly simulated_tests='^Test(SimulatedExpiry|SimulatedMaintenanceDay|AllNodesBroken)_Long$'
 
-# long runs the long tests that the step servers omits, except the simulations.
+# long runs the long tests with faults in real time, and those of Google Cloud Storage.
 long() {
 	report_missing_rights
 	[[ $(git rev-parse --is-shallow-repository) == false ]] || skipped 'the tests of earlier releases, which need a full clone'
@@ -104,7 +94,6 @@ long() {
 	long_tier go_test -tags integration -timeout 40m -run '_Long$' -skip "BugsAreSeen|$simulated_tests" ./chaos ./chaos/nodes
 	install_fake_gcs
 	long_tier go_test -tags integration -run '_Long$' ./storage/backend/gcs
-	many_cases -p 1 -run '^Test(ManyHistories|ManyTransfers)_Long$' ./actors/internal/sharding/ownership ./node/api/ui/uitest
 }
 
 # model runs random cases against the models of a sync, a move and a feed, in virtual time.
@@ -150,7 +139,7 @@ random_tests() {
 	go_test -tags integration -count 1 -timeout 30m "${packages[@]}" # the test cache ignores the seed
 }
 
-# long_forms runs all cases of the tests of which the gate runs a few.
+# long_forms runs all cases of the tests of which the gate runs a few, and the tests at the largest sizes.
 # The property tests run separately, because they use all cores and the nodes of other tests would lose their leases.
 long_forms() {
 	local no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
@@ -159,9 +148,10 @@ long_forms() {
 	long_tier go_test -tags integration -timeout 40m -skip "_Long\$|^Test($no_long_form)\$" ./chaos
 	long_tier go_test -tags integration -run '^TestSuite//Move' ./storage/backend/...
 	many_cases -run 'TestRoutes|TestMoveRemovesOnly|TestMovesOfOtherTools' ./cmd/godwit/systemtest
-	many_cases -run '_Long$' ./chaos/scaleout
 	many_cases -run TestCompletionModel ./cmd/godwit/internal/groups
 	many_cases -run 'OutlastsEachKindOfPlace|WaitingTransfersShareOneProbe|^TestWarmSetUnchanged$' ./node/systemtest
+	many_cases -p 1 -run '^Test(ManyHistories|ManyTransfers|SixtyFourNodes)_Long$' \
+		./actors/internal/sharding/ownership ./node/api/ui/uitest ./chaos/scaleout
 }
 
 # race_full runs the race detector on all packages, except those that only start processes or have no goroutines.
@@ -171,6 +161,8 @@ race_full() {
 	list=$(go list -tags integration ./... | grep -vE -e "$processes" -e "$no_goroutines")
 	mapfile -t packages <<<"$list"
 	go_test_race -tags integration -timeout 1h "${packages[@]}"
+	# These long tests make concurrent calls.
+	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
 }
 
 # fuzz runs each fuzz target for FUZZ_TIME.
@@ -202,9 +194,6 @@ seed() { echo "${GODWIT_TEST_SEED:-1}"; }
 
 # sample prints its first argument, or in the search its second.
 sample() { if [[ ${GODWIT_TEST_SEARCH:-} == 1 ]]; then echo "$2"; else echo "$1"; fi; }
-
-# folders_of reads paths of files, and prints their folders as arguments for go test.
-folders_of() { sed 's|^|./|; s|/[^/]*$||' | sort -u; }
 
 run_chaos() { go run ./chaos/cmd/chaos -seed "$(seed)" "$@"; }
 

@@ -173,7 +173,7 @@ func TestCIAllFailsIfFilesChangeDuringTheRun(t *testing.T) {
 func TestCIAllAcceptsOnlyNamedSkips(t *testing.T) {
 	c := newCheckout(t, map[string]string{"race": "skipped something", "image": "skipped something; false"})
 	c.run("all race", 1)
-	c.run("all race --allow-skip race_more", 1)
+	c.run("all race --allow-skip long", 1)
 	c.run("all race --allow-skip race", 0).wantRows(t, "race skipped")
 	c.run("all race", 1) // an accepted skip is not a pass
 	c.run("all image --allow-skip image", 1).wantRows(t, "image FAILED")
