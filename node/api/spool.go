@@ -6,9 +6,6 @@ import (
 	"errors"
 	"io"
 
-	"connectrpc.com/connect/v2"
-
-	"godwit/node/api/apigate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
@@ -78,9 +75,6 @@ func errSpoolLimit() error {
 func broken(err error) error {
 	if known, ok := errors.AsType[*errcode.Error](err); ok {
 		return known
-	}
-	if connect.CodeOf(err) == connect.CodeResourceExhausted {
-		return errcode.Errorf(errcode.TooLarge, "message exceeds %d bytes", apigate.MaxRequest)
 	}
 	return &errcode.Error{Code: errcode.JSON, Message: "request body was truncated or timed out", Err: err}
 }

@@ -3,6 +3,7 @@ package apigate
 import (
 	"bufio"
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
 	"mime"
@@ -18,7 +19,7 @@ const streamBuffer = 64 << 10
 // serveStream serves a call whose body is a stream of messages. The call as a whole has no time limit,
 // but each read of the body must finish within bodyTimeout.
 func serveStream(next http.Handler, w http.ResponseWriter, r *http.Request) {
-	body := streamedBody(w, r)
+	body := &limitedMessages{body: streamedBody(w, r)}
 	// Replace the body in a copy of the request, because the HTTP server needs the original body to tell whether the
 	// request was read to its end. If it was not, the server gives the client time to read the error before closing the
 	// connection.
@@ -30,8 +31,36 @@ func serveStream(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	WithStatus(next, w, r)
 }
 
-func streamedBody(w http.ResponseWriter, r *http.Request) io.Reader {
+func streamedBody(w http.ResponseWriter, r *http.Request) *bufio.Reader {
 	return bufio.NewReaderSize(newDeadlineBody(w, r, time.Time{}), streamBuffer)
+}
+
+// limitedMessages is a stream of length-prefixed messages that fails at one larger than MaxRequest. The protocol
+// handler's own limit would end the call with an error that lacks the API's code.
+type limitedMessages struct {
+	body *bufio.Reader
+	// left is the number of unread bytes in the current message and its prefix.
+	left int
+}
+
+// Read implements [io.Reader].
+func (m *limitedMessages) Read(p []byte) (int, error) {
+	if m.left == 0 {
+		prefix, err := m.body.Peek(envelopeSize)
+		if len(prefix) > 0 && errors.Is(err, io.EOF) {
+			return 0, io.ErrUnexpectedEOF
+		} else if err != nil {
+			return 0, err
+		}
+		size := binary.BigEndian.Uint32(prefix[1:])
+		if size > MaxRequest {
+			return 0, errcode.Errorf(errcode.TooLarge, "message exceeds %d bytes", MaxRequest)
+		}
+		m.left = envelopeSize + int(size)
+	}
+	n, err := m.body.Read(p[:min(len(p), m.left)])
+	m.left -= n
+	return n, err
 }
 
 // ContentBody returns the body of a file upload request, with a timeout for each read. It rejects multipart, encoded

@@ -13,7 +13,8 @@ import (
 // The original request must keep its body, from which the HTTP server sees that the request was not
 // read to its end. Only then does the server wait for the client to read the error.
 func TestServeStreamLeavesTheServersRequest(t *testing.T) {
-	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader("content"))
+	const messages = "\x00\x00\x00\x00\x05first" + "\x00\x00\x00\x00\x00" + "\x00\x00\x00\x00\x04last"
+	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(messages))
 	body := r.Body
 	seen := ""
 	serveStream(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -23,7 +24,7 @@ func TestServeStreamLeavesTheServersRequest(t *testing.T) {
 	if r.Body != body {
 		t.Error("the server's request has another body")
 	}
-	if seen != "content" {
+	if seen != messages {
 		t.Errorf("the handler read %q", seen)
 	}
 }
