@@ -64,10 +64,13 @@ func fetchHashed(r *rig, attempts int) error {
 		}
 		r.again()
 	}
+	if err := r.stored(); err != nil {
+		return err
+	}
 	if got, want := NewHasher(r.cfg.Digests, gen).Sum(), r.source.Content().SHA256(); got != want {
 		return fmt.Errorf("SHA-256 of %d bytes is %s, want %s", gen.HashedBytes, got, want)
 	}
-	return r.stored()
+	return nil
 }
 
 func TestHashFromMemoryUsesSeveralConnections(t *testing.T) {
@@ -120,8 +123,13 @@ func TestHashFromMemoryWithAnyShapeOfSource(t *testing.T) {
 		var problem error
 		synctest.Test(t, func(t *testing.T) {
 			r := newQueueRig(t, parts, buffers)
-			r.source.Script = func(n int, req backend.Request) actorstest.Answer {
-				answer := script(n, req)
+			// Count the requests for each part. With one count for all, only later parts might ever get the good answers,
+			// and these are dropped.
+			requests := map[int]int{}
+			r.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+				part := int(req.Offset / partSize)
+				requests[part]++
+				answer := script(part+requests[part], req)
 				answer.Rate = min(max(answer.Rate, partSize), 4*partSize) // slow enough to get more connections
 				return answer
 			}
