@@ -100,6 +100,7 @@ long() {
 model() { many_cases -parallel 4 -v -run '^Test((Sync|Move|Feed)Model$|WaitingModel)' ./actors/syncactor; }
 
 # protocols runs random cases against the properties of each protocol's client.
+# It runs by itself, because it uses all cores and the nodes of other tests would lose their leases.
 protocols() { many_cases -v ./chaos/protocols; }
 
 # simulation injects 100 faults for each seed in virtual time, and then runs the simulations of particular scenarios.
@@ -140,7 +141,6 @@ random_tests() {
 }
 
 # long_forms runs all cases of the tests of which the gate runs a few, and the tests at the largest sizes.
-# The property tests run separately, because they use all cores and the nodes of other tests would lose their leases.
 long_forms() {
 	local no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
 	report_missing_rights

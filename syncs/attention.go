@@ -191,7 +191,7 @@ func (m *machine) acknowledge(ev Acknowledge) {
 		seen = m.attentionWarnings(last)
 		last.Acknowledged = m.Now.UTC()
 		// A user who acknowledges a failure decides about extra files only if the run asked about them, or with
-		// --ignore-errors, where runs may always have failures. A command that has printed a failure acknowledges that
+		// --ignore-errors, where runs may always have failures. A command that printed a failure acknowledges that
 		// run by its number, which decides nothing.
 		question := unclaimedReason(&m.Spec, last)
 		answersFailure := ev.Run == 0 && (m.Spec.IgnoreErrors || strings.Contains(last.Reason, question))

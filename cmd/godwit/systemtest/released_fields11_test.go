@@ -169,7 +169,7 @@ func twoChecksums() *pb.Checksums {
 	}
 }
 
-// writeEnsured returns when two downloads of a list wait for their server. One has yet to ask whether its file is
+// writeEnsured returns when two downloads of a list wait for their server. One has not checked whether its file is
 // current, and the other has two checksums.
 func (r *released) writeEnsured(c *client.Client) {
 	r.writeFile("files/ensured/current", currentContent())
