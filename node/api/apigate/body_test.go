@@ -1,13 +1,18 @@
 package apigate
 
 import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"godwit/storage/storagetest"
+	"godwit/transfer/errcode"
 )
 
 // The original request must keep its body, from which the HTTP server sees that the request was not
@@ -27,6 +32,33 @@ func TestServeStreamLeavesTheServersRequest(t *testing.T) {
 	if seen != messages {
 		t.Errorf("the handler read %q", seen)
 	}
+}
+
+func FuzzLimitedMessages(f *testing.F) {
+	const small = "\x00\x00\x00\x00\x02hi"
+	prefix := func(size uint32) []byte { return binary.BigEndian.AppendUint32([]byte(small+"\x00"), size) }
+	f.Add([]byte(small + small))
+	f.Add([]byte(small + "\x00\x00"))
+	f.Add(prefix(0))
+	f.Add(prefix(MaxRequest))
+	f.Add(prefix(MaxRequest + 1))
+	f.Fuzz(func(t *testing.T, stream []byte) {
+		rest := stream
+		for len(rest) >= envelopeSize && binary.BigEndian.Uint32(rest[1:]) <= MaxRequest {
+			end := envelopeSize + int(binary.BigEndian.Uint32(rest[1:]))
+			rest = rest[min(end, len(rest)):]
+		}
+		want := stream[:len(stream)-len(rest)]
+		tooLarge := len(rest) >= envelopeSize
+
+		got, err := io.ReadAll(&limitedMessages{body: bufio.NewReader(iotest.HalfReader(bytes.NewReader(stream)))})
+		if !bytes.Equal(got, want) {
+			t.Errorf("read %q, want %q", got, want)
+		}
+		if (err != nil) != (len(rest) > 0) || errcode.Has(err, errcode.TooLarge) != tooLarge {
+			t.Errorf("got error %v before the bytes %q", err, rest)
+		}
+	})
 }
 
 func TestDeniedBodyIsDiscardedIfItsSenderWouldMissTheResponse(t *testing.T) {
