@@ -76,8 +76,8 @@ func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 	if err := proto.Unmarshal(body, &hello); err != nil {
 		return nil, errors.New("malformed request")
 	}
-	// Only the first release lists no keys. It would take any response to mean that its key or file roots are wrong. After
-	// an error it starts, and gets no jobs like other outdated nodes.
+	// The oldest releases list no keys. Such a node would take any response to mean that its key or file roots are wrong.
+	// After an error it starts, and gets no jobs like other outdated nodes.
 	if len(hello.GetSealed()) > 0 && len(hello.GetKeys()) == 0 {
 		return nil, errors.New("version is too old for this cluster: upgrade this node")
 	}

@@ -185,6 +185,19 @@ func TestCompareNodes(t *testing.T) {
 	}
 }
 
+func TestHelloWithoutKeysIsToldToUpgrade(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		n := startNode(t, nodetest.NewPair(t).Config("n1"))
+		body, err := proto.Marshal(&clusterpb.Hello{Sealed: []byte("sealed"), Marker: markerPrefix + "old"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.onHello(t.Context(), body); err == nil || !strings.Contains(err.Error(), "upgrade this node") {
+			t.Errorf("got error %v, want the advice to upgrade", err)
+		}
+	})
+}
+
 // TestOneMarkerRemains checks that only the marker of its identity remains in a root, and that no other file is read.
 func TestOneMarkerRemains(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
