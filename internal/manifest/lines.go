@@ -261,8 +261,10 @@ func (p *lineParser) addRow(n int, text string) error {
 	if fields := p.checksumFields(text); fields != nil {
 		return p.add(n, fields)
 	}
-	if row := bagRow().FindStringSubmatch(text); row != nil && len(p.columns) == 0 {
-		return p.addBagRow(n, row[1], row[2], row[3])
+	if len(p.columns) == 0 && strings.Contains(text, "data/") { // bagRow is too slow to try on every line
+		if row := bagRow().FindStringSubmatch(text); row != nil {
+			return p.addBagRow(n, row[1], row[2], row[3])
+		}
 	}
 	if source := unquoteValue(text); source != text && len(p.columns) == 0 && !strings.Contains(text, "\t") {
 		return p.add(n, []field{{fieldName: fieldName{role: roleURL}, value: source, column: 1}})
