@@ -139,9 +139,15 @@ func (p *objectFolder) dropClaim(id string, published bool) {
 	defer f.Close()
 	locked, noLocks := disk.TryLock(f)
 	note := readNote(f)
-	hasNoOwner := noLocks != nil && note.Beat == 0
-	unused := published || locked || hasNoOwner
-	if unused && partialName(p.base, note.Token) == id {
+	hasNoOwner := locked || (noLocks != nil && note.Beat == 0)
+	var unused bool
+	switch {
+	case note.Owner == "": // a power failure lost the note
+		unused = hasNoOwner
+	case partialName(p.base, note.Token) == id:
+		unused = published || hasNoOwner
+	}
+	if unused {
 		_ = p.remove(claimName(p.base)) // otherwise the next download does
 	}
 }

@@ -150,6 +150,37 @@ func TestClaimGoesWithItsPartialFile(t *testing.T) {
 	}
 }
 
+// A claim is never flushed, so it can be empty after a power failure. A transfer that had all its parts by then, or that
+// is canceled, does not take the claim again.
+func TestEmptyClaimGoesWithThePartialFile(t *testing.T) {
+	for name, tc := range map[string]struct {
+		ownerLives, aborted bool
+		want                []string
+	}{
+		"completed":             {want: []string{"a.iso"}},
+		"aborted":               {aborted: true},
+		"locked by a new owner": {ownerLives: true, aborted: true, want: []string{claimName("a.iso")}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inClaimFolder(t, func(f claimFolder) {
+				claim, up := f.begin("first")
+				if tc.ownerLives {
+					defer claim.Release()
+				} else {
+					claim.Release()
+				}
+				f.check(os.Truncate(f.claimPath(), 0))
+				if tc.aborted {
+					f.check(f.o.Abort(f.Context(), up))
+				} else {
+					f.check(f.complete(up, "first"))
+				}
+				f.wantFiles(tc.want...)
+			})
+		})
+	}
+}
+
 func TestClaimWaitsOnlyForALiveOwner(t *testing.T) {
 	killedOn := func(kernel string) func(claimFolder) {
 		return func(f claimFolder) {
