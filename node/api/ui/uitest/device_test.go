@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -91,7 +92,7 @@ func TestUploadShowsItsProgress(t *testing.T) {
 	released := make(chan struct{})
 	forward := httputil.NewSingleHostReverseProxy(target)
 	forward.ErrorLog = log.New(io.Discard, "", 0) // the browser aborts its streams
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	proxy := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut {
 			var half bytes.Buffer
 			_, _ = io.CopyN(&half, r.Body, size/2)
@@ -103,6 +104,15 @@ func TestUploadShowsItsProgress(t *testing.T) {
 		}
 		forward.ServeHTTP(w, r)
 	}))
+	// Linux can grow a receive buffer to 32 MiB, which would take the other half of the file.
+	proxy.Config.ConnState = func(conn net.Conn, state http.ConnState) {
+		if tcp, ok := conn.(*net.TCPConn); ok && state == http.StateNew {
+			if err := tcp.SetReadBuffer(1 << 20); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+	proxy.Start()
 	t.Cleanup(func() {
 		proxy.CloseClientConnections()
 		proxy.Close()
